@@ -41,7 +41,7 @@ internal static class StorageFolders
             ExitCode.Failed,
             $"{folder} is damaged in {DisplayFormat.Count(damage.Count, "place")}.",
             $"{damage[0]}",
-            "Keep a copy. A broker mends a damaged log from the other replicas; without any, see docs/operating/corruption.md.");
+            "Keep a copy. A broker repairs a corrupt log from the other replicas; without any, see docs/operating/corruption.md.");
     }
 
     private static bool IsDataDirectory(string folder) => File.Exists(Path.Combine(folder, DataDirectory.MetaPath)) || File.Exists(Path.Combine(folder, StateJournal.Path));

@@ -14,7 +14,7 @@ internal sealed record ClusterStateSnapshot(
     IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs)
 {
     /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The unfenced brokers.</summary>
     internal IEnumerable<BrokerDescription> Running => Cluster.Brokers.Where(static broker => !broker.IsFenced);
@@ -54,7 +54,7 @@ internal sealed record ClusterStateSnapshot(
     /// <summary>Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.</summary>
     /// <exception cref="CliException">The metadata has no leader.</exception>
     internal QuorumDescription RequireLeader() => Quorum is not null && Moves is not null ? Quorum : throw new CliException(
-        ExitCode.Conflict, "Nothing was changed.", $"No leader of the metadata has answered within {DisplayFormat.Duration(Patience)}.", "raftlog cluster health");
+        ExitCode.Conflict, "Nothing was changed.", $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.", "raftlog cluster health");
 
     /// <summary>
     /// Checks that all topics are visible. Metadata silently omits topics that the user may not describe, but the log directories list them.
@@ -63,14 +63,14 @@ internal sealed record ClusterStateSnapshot(
     internal void RequireAllTopics()
     {
         if (Running.FirstOrDefault(broker => !LogDirs.ContainsKey(broker.Id)) is { } silent)
-            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {silent.Id} has not said within {DisplayFormat.Duration(Patience)} what it holds.", "raftlog cluster health");
+            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {silent.Id} did not report its replicas within {DisplayFormat.Duration(QueryTimeout)}.", "raftlog cluster health");
         var hidden = LogDirs.Values.SelectMany(static all => all).SelectMany(static directory => directory.Replicas.Keys).Select(static name => name.Topic)
             .Except(Topics.Select(static topic => topic.Name)).Count();
         if (hidden == 0) return;
         throw new CliException(
             ExitCode.NotAuthorized,
             "Nothing was changed.",
-            $"The brokers hold {DisplayFormat.Count(hidden, "topic")} that you may not see, or that somebody has just created or deleted.",
+            $"The brokers hold {DisplayFormat.Count(hidden, "topic")} that you may not see, or a topic was just created or deleted.",
             "Run it as a user who may describe all topics.");
     }
 
@@ -78,7 +78,7 @@ internal sealed record ClusterStateSnapshot(
         where T : class
     {
         using var soon = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        soon.CancelAfter(Patience);
+        soon.CancelAfter(QueryTimeout);
         try
         {
             return await ask(soon.Token);

@@ -32,7 +32,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Some partitions of {{ $labels.job }} have no leader, and can be neither written nor read.
-          description: /readyz?verbose names them. Bring back their brokers; if those are lost for good, follow docs/operating/lost-majority.md.
+          description: /readyz?verbose names them. Bring back their brokers; if those are lost permanently, follow docs/operating/lost-majority.md.
 
       - alert: RaftLogPartitionsUnderMinInSync
         expr: sum by (job) (raftlog_partitions_under_min_isr) > 0
@@ -58,7 +58,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The controller of {{ $labels.job }} does not hear from a broker.
-          description: If that broker runs, check the network to its cluster.listener. If it is gone for good, move its replicas and unregister it.
+          description: If that broker runs, check the network to its cluster.listener. If it is gone permanently, move its replicas and unregister it.
 
       - alert: RaftLogPartitionsUnderReplicated
         expr: sum by (job) (raftlog_partitions_under_replicated) > 0

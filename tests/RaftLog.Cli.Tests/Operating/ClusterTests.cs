@@ -60,9 +60,9 @@ public class ClusterTests(LiveCluster live)
 
         // An election is another reason to refuse, and is told first.
         var refusal = await scene.Shell.UntilAsync(
-            "cluster node drain 3 --yes", static outcome => outcome.ExitCode != ExitCode.Conflict || outcome.Error.Contains("Broker 2 has not said", StringComparison.Ordinal));
+            "cluster node drain 3 --yes", static outcome => outcome.ExitCode != ExitCode.Conflict || outcome.Error.Contains("Broker 2 did not report", StringComparison.Ordinal));
 
-        refusal.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 has not said within 5 s what it holds.", "raftlog cluster health");
+        refusal.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 did not report its replicas within 5 s.", "raftlog cluster health");
         Assert.Equal(before, await ReplicasAsync(scene));
         await own.Cluster[2].Faults.HealAsync();
         await OperatorScene.ChangeAsync(scene, "cluster node drain 3 --dry-run");

@@ -63,7 +63,7 @@ public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, Me
 /// <summary>The topics that a regular expression matches (record type 16).</summary>
 /// <param name="GroupId">The group.</param>
 /// <param name="Pattern">The expression, as its subscribers wrote it.</param>
-/// <param name="Resolved">The topics; null when no member uses the expression any more.</param>
+/// <param name="Resolved">The topics; null once the last member stops using the expression.</param>
 public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>

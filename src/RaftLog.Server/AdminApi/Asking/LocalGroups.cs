@@ -35,8 +35,8 @@ internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher
         if (!isByLag) groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
         if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
 
-        using var patience = new CancellationTokenSource(EndsTimeout, services.Time);
-        var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), patience.Token);
+        using var timeout = new CancellationTokenSource(EndsTimeout, services.Time);
+        var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), timeout.Token);
         var page = question.Paging.Cut(groups.Select(group => (Group: group, Summary: Outline(group, LagOf(group, known)))), each => question.PlaceOf(each.Summary));
         return new PartialGroupPage(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
     }
