@@ -19,7 +19,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds)
     /// <summary>The epoch of the next request.</summary>
     internal int NextEpoch { get; private set; } = 1;
 
-    /// <summary>True while a request in this session is in flight. Clients send one at a time.</summary>
+    /// <summary>True while a request of the fetch session is in flight. Clients send one at a time.</summary>
     internal bool IsInUse { get; set; }
 
     /// <summary>The time of last use, on the broker's monotonic clock.</summary>

@@ -352,7 +352,7 @@ internal sealed class PartitionApplier
         }
     }
 
-    /// <summary>Retries unopened partitions that are due, and drops those no longer assigned to this broker.</summary>
+    /// <summary>Retries unopened partitions that are due, and drops those that were reassigned or superseded by an unclean election.</summary>
     private void RetryUnopened(MetadataImage image)
     {
         foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
