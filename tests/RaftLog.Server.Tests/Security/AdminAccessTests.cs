@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -107,8 +108,10 @@ public sealed class AdminAccessTests : IDisposable
         using var idle = new HttpClient(NewHandler());
         await idle.GetStringAsync(new Uri($"https://{broker.AdminEndpoint}/healthz"), TestContext.Current.CancellationToken);
 
-        await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz"));
+        var failure = await Record.ExceptionAsync(() => GetAsync(broker, "/healthz"));
 
+        // The reset can reach the client at any step of its connection setup.
+        Assert.True(failure is HttpRequestException or SocketException or IOException, failure?.ToString() ?? "The request succeeded.");
         Assert.True(_log.Says("does not get into the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
     }
 
