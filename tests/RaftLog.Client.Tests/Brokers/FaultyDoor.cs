@@ -55,6 +55,15 @@ internal sealed class FaultyDoor : IAsyncDisposable
     /// <summary>Lets answers go that were planned to be held, also those that are yet to come.</summary>
     internal void LetGo() => Interlocked.Exchange(ref _letGo, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
+    /// <summary>Drops all planned faults, and the connections on which a finished test's requests could still arrive.</summary>
+    internal void Reset()
+    {
+        CutAll();
+        _faults.Clear();
+        OnRequest = null;
+        LetGo();
+    }
+
     /// <summary>Cuts all connections.</summary>
     internal void CutAll()
     {
