@@ -64,5 +64,8 @@ internal static class RegressionSeeds
 
         // A fault picks a node whose disk has just lost power.
         (9308993, 2000),
+
+        // The lowest seed is wiped while another seed copies its formation, and begins a second one.
+        (9308962, 2000),
     ];
 }

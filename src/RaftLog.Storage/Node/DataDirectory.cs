@@ -142,7 +142,7 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>
     /// Stores the cluster's bootstrap record; durable on return. A complete record permanently binds the directory to its cluster. An incomplete
-    /// record can only be replaced by its completed version.
+    /// record can only be replaced by its completed version, or by a record that supersedes it.
     /// </summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another cluster, or takes part in bootstrapping another cluster.</exception>
     public void KeepFormation(Formation formation)
@@ -151,7 +151,10 @@ public sealed class DataDirectory : IDisposable
         if (Formation is { } kept)
         {
             if (kept == formation || (kept.IsComplete && kept.IsSameAs(formation))) return;
-            if (!kept.IsSameAs(formation)) throw DataDirectoryErrors.ForeignCluster(_location, kept.ClusterId, formation.ClusterId);
+            if (!kept.IsSameAs(formation) && !formation.Supersedes(kept))
+            {
+                throw DataDirectoryErrors.ForeignCluster(_location, kept.ClusterId, formation.ClusterId);
+            }
         }
 
         if (_meta.ClusterId is { } other && other != formation.ClusterId)

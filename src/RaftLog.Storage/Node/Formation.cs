@@ -27,6 +27,22 @@ public sealed record Formation(string ClusterId, ImmutableArray<FormationVoter> 
         return ClusterId == other.ClusterId && Voters.SequenceEqual(other.Voters);
     }
 
+    /// <summary>
+    /// True if both records come from one bootstrap, which the lowest seed began a second time after it was wiped. At most one of them completes.
+    /// </summary>
+    public bool CompetesWith(Formation other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return !(IsComplete && other.IsComplete)
+            && Voters.Select(static v => v.Node).SequenceEqual(other.Voters.Select(static v => v.Node))
+            && Voters[0] != other.Voters[0]
+            && Voters.Any(other.Voters.Contains);
+    }
+
+    /// <summary>True if this record replaces a competing one. The order is arbitrary but the same on all seeds, and a complete record wins.</summary>
+    public bool Supersedes(Formation other) =>
+        CompetesWith(other) && (IsComplete, Voters[0].NodeUuid).CompareTo((other.IsComplete, other.Voters[0].NodeUuid)) > 0;
+
     /// <inheritdoc/>
     public bool Equals(Formation? other) => other is not null && IsSameAs(other) && IsComplete == other.IsComplete;
 

@@ -62,6 +62,29 @@ public sealed class BootstrapRulesTests
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(71)]
+    public void Seeds_agree_on_one_of_the_two_formations_that_a_wiped_lowest_seed_began(int earlierUuid)
+    {
+        var (earlier, later) = (Formation("c-1", isComplete: false, uuids: [earlierUuid, 2, 3]), Formation("c-2", isComplete: false, uuids: [1, 2, 3]));
+
+        Gen.Int[0, 2].Array[0, 10].ForAll(
+            order =>
+            {
+                SeedDescription[] seeds = [Empty(1) with { Formation = later }, Empty(2) with { Formation = earlier }, Empty(3)];
+                foreach (var at in order.Concat([0, 1, 2, 0, 1, 2, 0, 1, 2]))
+                {
+                    var step = Rules(at + 1).Decide(seeds[at].Formation, Seen([.. seeds.Where(seed => seed != seeds[at])]));
+                    Assert.IsNotType<BootstrapStep.Refuse>(step);
+                    if (step is BootstrapStep.Keep keep) seeds[at] = seeds[at] with { Formation = keep.Formation };
+                }
+
+                Assert.True(Assert.Single(seeds.Select(static seed => seed.Formation).Distinct())!.IsComplete);
+            },
+            runs: 100);
+    }
+
     [Fact]
     public void Contradictions_are_refused_in_words()
     {

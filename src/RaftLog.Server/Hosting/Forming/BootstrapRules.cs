@@ -21,7 +21,8 @@ namespace RaftLog.Server.Hosting.Forming;
 /// <item>After a crash between any two steps, the next poll resumes from the persisted state.</item>
 /// </list>
 /// <para>
-/// A broker persists only state that it has just pulled, so a delayed message cannot make it persist anything.
+/// If the lowest seed is wiped while another seed is still copying its formation, it begins a second one. All seeds then switch to the formation
+/// that <see cref="Formation.Supersedes"/> the other, and none completes a formation while it sees a competing one.
 /// </para>
 /// </remarks>
 internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<NodeId> seeds, string? wantedId, Func<string> newId)
@@ -41,6 +42,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         // A complete formation wins: this broker joins it, as an original voter or as a new broker.
         if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete) return Join(own, complete);
         if (!seeds.Contains(self)) return new BootstrapStep.Wait($"no seed has formed a cluster yet; {Reached(others)}");
+        if (own is not null && known.Find(o => o.Formation!.Supersedes(own)) is { Formation: { } winner }) return new BootstrapStep.Keep(winner);
         if (own is not null) return Complete(own, others);
         return known.Count > 0 ? Adopt(known[0].Formation!, known[0].Node) : Begin(others);
     }
@@ -48,13 +50,13 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
     private string? Conflict(Formation? own, SeedDescription first, SeedDescription other)
     {
         var formation = other.Formation!;
-        if (own is not null && !own.IsSameAs(formation))
+        if (own is not null && !own.IsSameAs(formation) && !own.CompetesWith(formation))
         {
             return $"seed {other.Node} belongs to cluster {formation.ClusterId}, and this broker took part in forming cluster {own.ClusterId}, which was never"
                 + " completed. If this broker's data directory holds nothing of value, empty it: the broker then joins the other cluster.";
         }
 
-        if (!first.Formation!.IsSameAs(formation))
+        if (!first.Formation!.IsSameAs(formation) && !first.Formation.CompetesWith(formation))
         {
             return $"seed {first.Node} belongs to cluster {first.Formation.ClusterId} and seed {other.Node} to cluster {formation.ClusterId}."
                 + " Correct cluster.seeds, or empty the data directory of the one that is in the wrong cluster.";
@@ -85,7 +87,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         {
             if (voter.Node == self) continue;
             if (!others.TryGetValue(voter.Node, out var other)) missing.Add($"{voter.Node}");
-            else if (other.NodeUuid == voter.NodeUuid && other.Formation is null) missing.Add($"{voter.Node} (has not kept it yet)");
+            else if (other.Formation?.CompetesWith(own) ?? other.NodeUuid == voter.NodeUuid) missing.Add($"{voter.Node} (has not kept it yet)");
 
             // A seed that has since been wiped can never persist the formation or vote, so do not wait for it.
         }
