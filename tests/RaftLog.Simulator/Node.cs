@@ -375,7 +375,8 @@ internal sealed class Node
     internal bool IsLogOnRecord(RaftGroupId group) => (FlagsOnRecord(group) & ReplicaFlags.HasLog) != 0;
 
     /// <summary>True as long as the next start takes the replica for one that is being refilled, or may have lost something.</summary>
-    internal bool IsRefillOnRecord(int group) => (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
+    internal bool IsRefillOnRecord(int group) =>
+        _journal is not { IsSettled: true, Failure: null } || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
 
     private ReplicaFlags FlagsOnRecord(RaftGroupId group) => JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(group).Flags;
 

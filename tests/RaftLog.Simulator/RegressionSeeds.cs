@@ -67,5 +67,8 @@ internal static class RegressionSeeds
 
         // The lowest seed is wiped while another seed copies its formation, and begins a second one.
         (9308962, 2000),
+
+        // The fsync that records the end of a refill fails, so a power cut brings the refill back.
+        (9309301, 2000),
     ];
 }
