@@ -5,7 +5,7 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication;
 
 /// <summary>A local replica of a deleted partition that has yet to be stopped and have its files removed.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes of it, and each replica that leaves comes to that.")]
+[SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes the event, and runs for every deleted replica.")]
 internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica)
 {
     private readonly ManualResetEventSlim _isOver = new(replica is null);

@@ -162,6 +162,6 @@ public sealed class StateMachineReplica
     private sealed class ServingFailed(StateMachineReplica owner, RaftReplica replica) : IDeferred
     {
         public void Deliver() => owner._serving.TrySetException(new InvalidOperationException(
-            replica.Store.Damage is { } damage ? $"Its log is damaged: {damage}." : $"Replica {replica.Id} stopped: {replica.Health}."));
+            replica.Store.Damage is { } damage ? $"Its log is corrupt: {damage}." : $"Replica {replica.Id} stopped: {replica.Health}."));
     }
 }

@@ -75,5 +75,5 @@ internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArra
 
     private static int TakeCount(ref ReadOnlySpan<byte> input) => Take(ref input) is >= 0 and var count && count <= input.Length ? (int)count : throw Unreadable();
 
-    private static InvalidDataException Unreadable() => new("An order to compact was written by a version of RaftLog this one does not know.");
+    private static InvalidDataException Unreadable() => new("Unsupported compaction order: it was written by an unknown version of RaftLog.");
 }

@@ -274,7 +274,7 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     public void SetTarget(ImmutableArray<Member>? target)
     {
-        if (target is { IsDefaultOrEmpty: true }) throw new ArgumentException("A partition keeps at least one replica.", nameof(target));
+        if (target is { IsDefaultOrEmpty: true }) throw new ArgumentException("A partition needs at least one replica.", nameof(target));
         _move.SetTarget(target);
     }
 

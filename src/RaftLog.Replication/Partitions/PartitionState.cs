@@ -149,7 +149,7 @@ internal sealed class PartitionState : IReplicatedState
         if (_appendedStart > LogStartOffset) _uncommittedStarts.Enqueue((lastIndex, _appendedStart));
         var read = Producers.ReadFrom(snapshot[9..]);
         if (snapshot[0] == SnapshotVersionWithSections) RestoreSections(lastIndex, snapshot[(9 + read)..]);
-        else if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot is longer than its contents.");
+        else if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot has trailing bytes.");
     }
 
     private static void BeginSection(IBufferWriter<byte> output, byte tag, long length)
@@ -165,7 +165,7 @@ internal sealed class PartitionState : IReplicatedState
         do
         {
             var length = sections.Length < SectionHeadBytes ? -1 : BinaryPrimitives.ReadInt32LittleEndian(sections[1..]);
-            if (length < 0 || length > sections.Length - SectionHeadBytes) throw new InvalidDataException("The partition's snapshot is shorter than its contents.");
+            if (length < 0 || length > sections.Length - SectionHeadBytes) throw new InvalidDataException("The partition's snapshot is truncated.");
             var section = sections.Slice(SectionHeadBytes, length);
             if (sections[0] == TransactionsSection) Transactions.Restore(lastIndex, section);
             else if (sections[0] == CompactionSection) Compaction.Replay(lastIndex, section);

@@ -29,7 +29,7 @@ internal static class TrimCommand
     internal static Offset Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != Length || payload[0] != Type || payload[1] != Version)
-            throw new InvalidDataException("A partition command was written by a version of RaftLog this one does not know.");
+            throw new InvalidDataException("Unsupported partition command: it was written by an unknown version of RaftLog.");
         return new Offset(BinaryPrimitives.ReadInt64LittleEndian(payload[2..]));
     }
 }

@@ -80,7 +80,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         {
             // Without an anchor the source is stale. With one, this replica's terms in the range are wrong.
             if (fetch.Request.Anchor is null) return false;
-            Finish(fetch, new FetchResult(null, []) { RefillReason = "the corruption hides a change of leaders" });
+            Finish(fetch, new FetchResult(null, []) { RefillReason = "the corrupt range contains a leader change" });
             return true;
         }
 

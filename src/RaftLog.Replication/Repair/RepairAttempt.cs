@@ -133,7 +133,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         FindBounds();
         RunOnIo(() => _repair = _log.Repairer.Begin(_first), repair =>
         {
-            if (repair is null) Fail("the disk has no room for a copy of the segment");
+            if (repair is null) Fail("there is not enough disk space for a copy of the segment");
             else Continue(repair, () => repair.Step(StepBytes));
         });
     }
@@ -220,14 +220,14 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     }
 
     private void FailFor(RewriteStatus status) =>
-        Fail(status == RewriteStatus.NoRoom ? "the disk has no room for a copy of the segment" : "the log changed during the repair");
+        Fail(status == RewriteStatus.NoRoom ? "there is not enough disk space for a copy of the segment" : "the log changed during the repair");
 
     private void FailFor(CorruptSegment.Range range)
     {
         var entries = range.Damage.HidesRecords ? $"offsets {range.Damage.Offset} to {range.Damage.EndOffset - 1}" : $"entry {range.Damage.Index}";
         Fail(range.Status switch
         {
-            CorruptRangeStatus.Lost => $"no other replica has {entries}. All other records are served. To give up the corrupt offsets, run 'raftlog topic discard-corrupt'",
+            CorruptRangeStatus.Lost => $"no other replica has {entries}. All other records are served. To discard the corrupt offsets, run 'raftlog topic discard-corrupt'",
             CorruptRangeStatus.AwaitingReplicas => $"waiting for broker {string.Join(" or ", range.Awaited)} to send {entries}",
             _ => $"{entries} became corrupt during the repair",
         });

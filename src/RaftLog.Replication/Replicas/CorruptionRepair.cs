@@ -184,8 +184,8 @@ internal sealed class CorruptionRepair
         if (_isOnlyCopy) return "There is no other copy. All other records are served";
         if (IsRepairable(damage)) return "The entries are being fetched from another replica";
         return RedundancyCheck.AreMajority(_replica.Node.Configuration, Self)
-            ? "It stays in use until another replica leads and the others hold everything. Then the leader sends it everything again"
-            : "It stays in use, since the others are no majority without it";
+            ? "The replica stays online until another replica is the leader and the others have every entry. It is then refilled from the leader"
+            : "The replica stays online because the other replicas do not form a majority";
     }
 
     private sealed class RefillWanted(RaftReplica replica, ReplicationServices services, LogCorruption damage) : IDeferred

@@ -63,7 +63,7 @@ internal sealed class MissedCompactionDetector
     {
         if (!IsLeftBehind) return;
         _replica.Corruption.Found(new LogCorruption(
-            CorruptionKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "the other copies were compacted without this one, which may hold deleted records"));
+            CorruptionKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "this replica missed a compaction on the other replicas and may contain deleted records"));
     }
 
     /// <summary>Clears the state after a log reset.</summary>

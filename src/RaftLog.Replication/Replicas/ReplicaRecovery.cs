@@ -220,7 +220,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Damage is null && log.LastTerm > replica.Term;
 
     private static LogCorruption Gone(string directory) => new(
-        CorruptionKind.Missing, directory, 0, new LogIndex(1), "the log is gone, although this node has written it; restore the folder, or delete the topic");
+        CorruptionKind.Missing, directory, 0, new LogIndex(1), "the log is missing, although this broker has written to it; restore the folder, or delete the topic");
 
     /// <summary>Recovery skips checkpointed data, so corruption there first appears during this replay. The log is then marked corrupt.</summary>
     private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogCorruption> passedOver)

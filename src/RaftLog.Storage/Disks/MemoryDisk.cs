@@ -24,7 +24,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
     /// <exception cref="InvalidOperationException">The disk was created without <c>canLosePower</c>.</exception>
     public MemoryDisk CutPower()
     {
-        if (!canLosePower) throw new InvalidOperationException("This disk does not keep what was synced.");
+        if (!canLosePower) throw new InvalidOperationException("This disk cannot simulate a power failure: it was created without canLosePower.");
         var disk = new MemoryDisk(capacityBytes, canLosePower);
         lock (_gate)
         {
@@ -166,7 +166,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
 
     private void RequirePower(string path)
     {
-        if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is off");
+        if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is powered off");
     }
 
     private static DiskException Refused(string path, string why) => new(DiskFailure.Access, path, why);

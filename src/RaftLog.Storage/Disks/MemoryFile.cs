@@ -126,7 +126,7 @@ internal sealed class MemoryFile(MemoryBudget budget, bool keepsSynced)
 
     private void RequirePower(string path)
     {
-        if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is off");
+        if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is powered off");
     }
 
     /// <summary>Saves a copy of a synced block before its first change.</summary>

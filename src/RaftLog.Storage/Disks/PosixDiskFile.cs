@@ -120,5 +120,5 @@ internal sealed class PosixDiskFile(SafeFileHandle handle, string path) : IDiskF
     /// surface here, and it loses data just as EIO does.
     /// </summary>
     private static DiskException SyncFailed(string path, DiskException cause) =>
-        new(DiskFailure.Io, path, $"sync failed, unsynced data may be lost: {cause.Message}", cause);
+        new(DiskFailure.Io, path, $"fsync failed, unsynced data may be lost: {cause.Message}", cause);
 }

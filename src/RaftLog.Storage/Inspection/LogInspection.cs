@@ -32,7 +32,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
 
         // Missing segments are expected until recovery has completed a pending reset or swap.
         var isChanging = Named(SegmentNames.ResetSuffix).Count + Named(SegmentNames.SwapSuffix).Count > 0;
-        if (isChanging) _findings.Add(new Finding(folder, null, "segments were being replaced; a start finishes that", IsDamage: false));
+        if (isChanging) _findings.Add(new Finding(folder, null, "a segment replacement was interrupted; the broker completes it at startup", IsDamage: false));
         for (var i = 0; i < segments.Count && !_isStopped; i++)
         {
             if (isChanging) _before = null;
@@ -67,7 +67,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         if (SegmentHeader.TryRead(file, Group ?? default, out _, out var problem) is not { } header)
         {
             var wasBeingMade = isLast && Promised < firstIndex && TornTailScan.IsBlank(file, SegmentHeader.Length, length);
-            _findings.Add(new Finding(path, 0, wasBeingMade ? "the segment was being made; a start deletes it" : problem, IsDamage: !wasBeingMade));
+            _findings.Add(new Finding(path, 0, wasBeingMade ? "creation of the segment was interrupted; the broker deletes it at startup" : problem, IsDamage: !wasBeingMade));
             if (!wasBeingMade) _before = null;
             return;
         }
@@ -82,11 +82,11 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
 
     private string? ProblemWithPlace(SegmentHeader header, LogIndex firstIndex)
     {
-        if (header.FirstIndex != firstIndex) return $"the segment begins at index {header.FirstIndex}, and its name says otherwise";
+        if (header.FirstIndex != firstIndex) return $"the segment begins at index {header.FirstIndex}, which does not match its file name";
         if (_before is not var (end, isRewritten) || header.FollowsLostEnd) return null;
-        if (end.Index != firstIndex) return $"the segment begins at index {firstIndex}, and the one before ends at {end.Index - 1}";
+        if (end.Index != firstIndex) return $"the segment begins at index {firstIndex}, but the previous segment ends at {end.Index - 1}";
         var continues = end.Offset == header.BaseOffset && (isRewritten || header.Rewrite is not null || end.Chain == header.PreviousChain);
-        return continues ? null : "the segment does not continue the one before";
+        return continues ? null : "the segment is not contiguous with the previous segment";
     }
 
     /// <returns>The end of the entries; null if corruption hides it or the visitor stopped.</returns>
@@ -111,12 +111,12 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
             if (isLast && TornTailScan.IsBlank(file, bad.Position, length)) return bad;
             if (isLast && !WasSynced(file, header, reader, bad, length))
             {
-                _findings.Add(new Finding(path, bad.Position, "a write was never finished, and nothing says that it was synced; a start cuts it off", IsDamage: false));
+                _findings.Add(new Finding(path, bad.Position, "torn write with no evidence of an fsync; the broker truncates it at startup", IsDamage: false));
                 return bad;
             }
 
             var behind = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
-            var lost = behind is not { } next ? $"; nothing from offset {bad.Offset} on is found in this segment"
+            var lost = behind is not { } next ? $"; the rest of the segment, starting at offset {bad.Offset}, cannot be read"
                 : next.Offset > bad.Offset ? $"; offsets {bad.Offset} to {next.Offset - 1} cannot be read"
                 : "";
             _findings.Add(new Finding(path, bad.Position, $"entry {bad.Index}: {reader.Problem}{lost}"));
@@ -135,14 +135,14 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
 
     private void Lacks(string path, in SparseRow end, LogIndex lastIndex)
     {
-        _findings.Add(new Finding(path, end.Position, $"the entries end at index {end.Index - 1}, and had been synced up to {lastIndex}"));
+        _findings.Add(new Finding(path, end.Position, $"the entries end at index {end.Index - 1}, but had been fsynced up to {lastIndex}"));
         _before = null;
     }
 
     /// <summary>Checks that the log starts at index 1 or at a snapshot, and reaches the checkpoint's synced index.</summary>
     private void CheckEnds(List<LogIndex> segments, List<LogIndex> snapshots, bool hasSideFiles)
     {
-        if (segments.Count == 0 && hasSideFiles) _findings.Add(new Finding(folder, null, "it has files that belong to a segment, and no segment"));
+        if (segments.Count == 0 && hasSideFiles) _findings.Add(new Finding(folder, null, "the folder has index or snapshot files but no segment file"));
         if (segments.Count == 0 || Group is not { } group) return;
         if (_before is var (end, _) && Promised >= end.Index) Lacks(PathOf(segments[^1], SegmentNames.LogSuffix), end, Promised);
         List<LogIndex> starts = [.. snapshots.Intersect(segments)];

@@ -21,7 +21,7 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
             : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end);
         if (behind?.Position >= end.Position || behind?.Index > end.Index) behind = null; // those entries await truncation
         var next = behind ?? end;
-        var problem = reader.Problem.Length > 0 ? reader.Problem : "the segment is shorter than it was";
+        var problem = reader.Problem.Length > 0 ? reader.Problem : "the segment is truncated";
         var damage = new LogCorruption(CorruptionKind.BadEntry, files.LogPath(segment), bad.Position, bad.Index, problem)
         {
             NextIndex = next.Index,

@@ -120,9 +120,9 @@ internal readonly struct EntryHeader
     public string? PayloadProblem(ReadOnlySpan<byte> payload, bool checkCrc = true)
     {
         if (Kind != EntryKind.Data)
-            return checkCrc && Crc32C.Compute(payload) != PayloadCrc ? "the payload's CRC differs" : null;
+            return checkCrc && Crc32C.Compute(payload) != PayloadCrc ? "payload CRC mismatch" : null;
         if (BatchFields.Disagreement(this, payload) is { } problem) return problem;
-        return checkCrc && !BatchFields.CrcMatches(payload) ? "the batch's CRC differs" : null;
+        return checkCrc && !BatchFields.CrcMatches(payload) ? "batch CRC mismatch" : null;
     }
 
     /// <summary>The entry this header describes, with <paramref name="payload"/> as its bytes.</summary>

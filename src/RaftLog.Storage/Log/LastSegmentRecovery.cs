@@ -63,7 +63,7 @@ internal sealed class LastSegmentRecovery(
             }
         }
 
-        if (tolerance != CorruptionTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the log ends here")) return false;
+        if (tolerance != CorruptionTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the entries end here")) return false;
 
         // If the log continues after a lost tail, keep the corrupt bytes: they may still be useful for data recovery.
         var end = LostEnd is null ? Content.Bytes : length;
@@ -88,7 +88,7 @@ internal sealed class LastSegmentRecovery(
         if (tolerance == CorruptionTolerance.None)
         {
             return Damaged(
-                CorruptionKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been synced, and there are {length}");
+                CorruptionKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been fsynced, but the file has only {length}");
         }
 
         if (!(_promised?.SyncedIndex >= Content.LastIndex))
@@ -104,7 +104,7 @@ internal sealed class LastSegmentRecovery(
         var bad = Content.End; // the scan stopped after the last intact entry
         if (reader.IsUnsupported) return Damaged(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
         if (_promised is { } promise && promise.SyncedIndex >= bad.Index)
-            return Damaged(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the checkpoint says that it had been synced");
+            return Damaged(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced");
 
         // Unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
@@ -117,7 +117,7 @@ internal sealed class LastSegmentRecovery(
         if (proof is null) return true;
         return Damaged(
             CorruptionKind.BadEntry, bad.Position, bad.Index,
-            $"{reader.Problem}; the entry at byte {proof} states that it had been synced");
+            $"{reader.Problem}; the entry at byte {proof} shows that the corrupt entry had been fsynced");
     }
 
     /// <summary>Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not tolerated.</summary>
@@ -156,7 +156,7 @@ internal sealed class LastSegmentRecovery(
 
         Damage = damage with
         {
-            Problem = $"{problem}, and had been synced to index {promise.SyncedIndex}",
+            Problem = $"{problem}, but the log had been fsynced up to index {promise.SyncedIndex}",
             NextIndex = promise.SyncedIndex + 1,
             Offset = end.Offset,
             EndOffset = promise.EndOffset,

@@ -10,7 +10,7 @@ namespace RaftLog.Storage.Log;
 /// Recovers a log's folder after a clean shutdown, a crash or a power failure. Completes or undoes interrupted operations, validates sealed segments
 /// without reading their entries where possible, and scans the tail of the last segment (docs/internals/log-format.md, Order of changes).
 /// </summary>
-[SuppressMessage("Reliability", "CA1001", Justification = "The open file is handed over with what was found, or closed at the end of Run.")]
+[SuppressMessage("Reliability", "CA1001", Justification = "The result takes ownership of the open file, or Run closes it.")]
 internal sealed class LogRecovery(
     SegmentFiles files, RaftGroupId group, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool)
 {
@@ -152,11 +152,11 @@ internal sealed class LogRecovery(
             && !name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
         if (leftOver is null) return checkpoint is not { SyncedIndex.Value: > 0 } || AllIsGone();
         return Damaged(
-            CorruptionKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "the folder holds no segment, but there was one");
+            CorruptionKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "all segment files are missing, but other files of the log remain");
     }
 
     private bool AllIsGone() =>
-        Damaged(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the log had been synced with entries, and the folder is empty");
+        Damaged(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the folder is empty, but the log had fsynced entries");
 
     private bool ReadHeaders()
     {
@@ -313,7 +313,7 @@ internal sealed class LogRecovery(
             if (bytes != sealedSegment.WrittenBytes && next.PreviousBytes != sealedSegment.WrittenBytes)
             {
                 var position = Math.Min(bytes, sealedSegment.WrittenBytes);
-                var problem = $"the next segment follows {bytes} bytes, and there are {sealedSegment.WrittenBytes}";
+                var problem = $"the segment should have {bytes} bytes, but has {sealedSegment.WrittenBytes}";
                 if (!PassOver(new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
             }
 
@@ -321,7 +321,7 @@ internal sealed class LogRecovery(
             {
                 return Damaged(
                     CorruptionKind.BadSegmentHeader, files.LogPath(_segments[i]), 0, next.FirstIndex,
-                    "the segment does not continue the one before");
+                    "the segment is not contiguous with the previous segment");
             }
 
             (sealedSegment.MaxTimestampMs, sealedSegment.LastAppendTimeMs) = (next.PreviousMaxTimestampMs, next.PreviousLastAppendMs);
@@ -379,7 +379,7 @@ internal sealed class LogRecovery(
     {
         if (ReadSnapshot(files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix), segment.FirstIndex, out problem) is not { } snapshot) return null;
         if (snapshot.LastTerm == segment.PreviousTerm && snapshot.EndOffset == segment.BaseOffset) return snapshot;
-        problem = "it is of another log";
+        problem = "the snapshot belongs to another log";
         return null;
     }
 
@@ -391,7 +391,7 @@ internal sealed class LogRecovery(
         problem = "the snapshot is missing";
         if (WholeFile.TryRead(Disk, path) is not { } bytes) return null;
         if (LogSnapshot.TryDecode(bytes, group, out problem) is not { } snapshot) return null;
-        problem = "the snapshot ends elsewhere";
+        problem = "the snapshot's last index does not match its file name";
         if (snapshot.LastIndex != first - 1) return null;
         problem = "";
         return snapshot;
@@ -463,7 +463,7 @@ internal sealed class LogRecovery(
             {
                 return Damaged(
                     CorruptionKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,
-                    "the next segment does not continue it");
+                    "the next segment is not contiguous with this segment");
             }
 
             Absorb(content, segment, file);
@@ -544,7 +544,7 @@ internal sealed class LogRecovery(
                 _unreadEnd = LogIndex.Max(_unreadEnd, content.LastIndex + 1);
                 if (Tolerance != CorruptionTolerance.None) continue;
                 throw new LogCorruptException(new LogCorruption(
-                    CorruptionKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry no longer reads back"));
+                    CorruptionKind.BadEntry, files.LogPath(segment), position, segment.FirstIndex, "a configuration entry is corrupt"));
             }
 
             _configurations.Add(new ConfigurationEntry(header.Index, payload));
@@ -567,7 +567,7 @@ internal sealed class LogRecovery(
         if (_content.LastIndex >= promise.SyncedIndex && isSameTerm && isSame) return;
         Damaged(
             CorruptionKind.Missing, files.LogPath(_segments[^1]), _content.Bytes, _content.LastIndex + 1,
-            $"the log had been synced to index {promise.SyncedIndex} of term {promise.Term}, and now ends at {_content.LastIndex}");
+            $"the log had been fsynced up to index {promise.SyncedIndex} of term {promise.Term}, but now ends at {_content.LastIndex}");
     }
 
     private static Segment NewSegment(LogIndex first) =>

@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Log;
 /// segments). The caller decides which entries to keep. Must not be called on the pump, unless noted otherwise.
 /// </summary>
 /// <remarks>Lock order: <see cref="StepGate"/>, the log's flush gate, then <c>LogState.Gate</c>.</remarks>
-[SuppressMessage("Reliability", "CA1001", Justification = "A pass is its caller's; the end of the log only cuts it short.")]
+[SuppressMessage("Reliability", "CA1001", Justification = "The caller owns the pass; closing the log only aborts it.")]
 public sealed class LogRewriter
 {
     private readonly PartitionLog _log;

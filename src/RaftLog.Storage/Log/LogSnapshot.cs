@@ -80,17 +80,17 @@ public sealed record LogSnapshot
     public static LogSnapshot? TryDecode(ReadOnlyMemory<byte> bytes, RaftGroupId group, out string problem)
     {
         var from = bytes.Span;
-        problem = "the snapshot is cut off or does not start like one";
+        problem = "the snapshot is truncated or has an invalid magic number";
         if (from.Length < HeaderLength || !from[..8].SequenceEqual(Magic)) return null;
-        problem = "the snapshot's CRC differs";
+        problem = "snapshot CRC mismatch";
         if (Crc32C.Compute(from[12..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..])) return null;
-        problem = "the snapshot's format is not known to this version";
+        problem = "the snapshot's format is not supported by this version";
         if (BinaryPrimitives.ReadUInt16LittleEndian(from[12..]) != CurrentVersion) return null;
         problem = "the snapshot belongs to another group";
         if (new Guid(from[16..32], bigEndian: true) != group.TopicId) return null;
         if (BinaryPrimitives.ReadInt32LittleEndian(from[32..]) != group.Partition) return null;
 
-        problem = "the snapshot's parts do not add up";
+        problem = "the snapshot's sections are inconsistent";
         var epochCount = BinaryPrimitives.ReadInt32LittleEndian(from[56..]);
         var configurationCount = BinaryPrimitives.ReadInt32LittleEndian(from[60..]);
         var stateLength = BinaryPrimitives.ReadInt32LittleEndian(from[64..]);

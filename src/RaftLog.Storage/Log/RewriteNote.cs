@@ -48,7 +48,7 @@ internal sealed class RewriteNote(string name, bool isDurable)
         }
         catch (DiskException e)
         {
-            return isDurable ? throw new StorageFailedException(e.Path, "the note cannot be read", e) : null;
+            return isDurable ? throw new StorageFailedException(e.Path, "the state file cannot be read", e) : null;
         }
     }
 

@@ -127,16 +127,16 @@ internal sealed record SegmentHeader
     public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
         (kind, problem) = (CorruptionKind.BadSegmentHeader, "");
-        if (from.Length < Length) return Refuse(out problem, "the segment header is cut off");
-        if (!from[..8].SequenceEqual(Magic)) return Refuse(out problem, "the file does not start like a segment");
+        if (from.Length < Length) return Refuse(out problem, "the segment header is truncated");
+        if (!from[..8].SequenceEqual(Magic)) return Refuse(out problem, "the segment header has an invalid magic number");
         if (Crc32C.Compute(from[12..Length]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
-            return Refuse(out problem, "the segment header's CRC differs");
+            return Refuse(out problem, "segment header CRC mismatch");
 
         var version = BinaryPrimitives.ReadUInt16LittleEndian(from[12..]);
         if (version is not (AppendedVersion or RewrittenVersion))
         {
             kind = CorruptionKind.UnsupportedFormat;
-            return Refuse(out problem, $"segment format {version} is not known to this version");
+            return Refuse(out problem, $"segment format {version} is not supported by this version");
         }
 
         var header = new SegmentHeader

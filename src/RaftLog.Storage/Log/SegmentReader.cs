@@ -90,11 +90,11 @@ internal sealed class SegmentReader : IDisposable
         ChainBefore = Chain;
         HasEntry = false;
         if (Position == _end) return ReadStep.End;
-        if (_end - Position < EntryHeader.Length) return Bad("the entry header is cut off");
-        if (!TryFill(EntryHeader.Length)) return Bad("the file is shorter than it was");
+        if (_end - Position < EntryHeader.Length) return Bad("the entry header is truncated");
+        if (!TryFill(EntryHeader.Length)) return Bad("the file is truncated");
         var bytes = Slice(0, EntryHeader.Length);
         if (!EntryHeader.IsChainedTo(bytes, Chain))
-            return Bad(_isWhole ? "the entry header's CRC differs, or it does not continue the one before" : "the disk cannot read it");
+            return Bad(_isWhole ? "entry header CRC mismatch: the header is corrupt or does not follow the previous entry" : "I/O error while reading the entry");
         var header = EntryHeader.Read(bytes);
         if (HeaderProblem(header) is { } problem) return Bad(problem);
         Header = header;
@@ -110,8 +110,8 @@ internal sealed class SegmentReader : IDisposable
     /// </summary>
     public bool LoadPayload(bool checkCrc)
     {
-        if (!TryFill((int)Header.EntryLength)) Problem = "the file is shorter than it was";
-        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isWhole) is { } problem) Problem = _isWhole ? problem : "the disk cannot read it";
+        if (!TryFill((int)Header.EntryLength)) Problem = "the file is truncated";
+        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isWhole) is { } problem) Problem = _isWhole ? problem : "I/O error while reading the entry";
         else return true;
         return false;
     }
@@ -137,15 +137,15 @@ internal sealed class SegmentReader : IDisposable
         if (header.Version != EntryHeader.CurrentVersion || header.Kind is < EntryKind.Data or > EntryKind.Gap)
         {
             IsUnsupported = true;
-            return $"entry format {header.Version}, kind {(byte)header.Kind} is not known to this version";
+            return $"entry format {header.Version}, kind {(byte)header.Kind} is not supported by this version";
         }
 
         if (header.Index != _nextIndex) return $"the entry's index is {header.Index} instead of {_nextIndex}";
         if (header.BaseOffset != _nextOffset) return $"the entry's base offset is {header.BaseOffset} instead of {_nextOffset}";
-        if (header.Term < _lastTerm) return $"the entry's term {header.Term} is lower than the one before, {_lastTerm}";
-        if (header.IndexSpan < 1 || header.RecordSpan < 0 || header.SyncedIndex >= header.Index) return "the entry's spans make no sense";
-        if (header.PayloadLength < 0 || header.EntryLength > int.MaxValue) return "the payload's length makes no sense";
-        return header.EntryLength > _end - Position ? "the payload is cut off" : null;
+        if (header.Term < _lastTerm) return $"the entry's term {header.Term} is lower than the previous entry's term {_lastTerm}";
+        if (header.IndexSpan < 1 || header.RecordSpan < 0 || header.SyncedIndex >= header.Index) return "the entry's index span, record span or synced index is invalid";
+        if (header.PayloadLength < 0 || header.EntryLength > int.MaxValue) return "the payload length is invalid";
+        return header.EntryLength > _end - Position ? "the payload is truncated" : null;
     }
 
     private ReadStep Bad(string problem)

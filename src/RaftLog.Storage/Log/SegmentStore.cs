@@ -397,7 +397,7 @@ internal sealed class SegmentStore(
         catch (DiskException exception)
         {
             FailedSync.Mark(Disk, path);
-            throw new StorageFailedException(path, "a sync failed, so what was written before it may be lost", exception);
+            throw new StorageFailedException(path, "fsync failed, so earlier writes may be lost", exception);
         }
     }
 

@@ -151,7 +151,7 @@ public sealed class DirectoryGeneration
     {
         if (GenerationFile.TryDecode(content, out var problem) is not { } file)
         {
-            Doubt = $"its file {Path} is damaged ({problem})";
+            Doubt = $"its file {Path} is corrupt ({problem})";
             return;
         }
 
@@ -159,7 +159,7 @@ public sealed class DirectoryGeneration
         _peers.AddRange(file.Peers);
         CanTellCopies = actual is not null;
         if (actual is { } identity && file.Identity is { } written && written != identity)
-            Doubt = $"its file {Path} is not the one that the broker wrote, but a copy";
+            Doubt = $"its file {Path} is a copy of the file that the broker wrote";
     }
 
     private void Write(long generation) => AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));

@@ -90,9 +90,9 @@ internal static class JournalFormat
         crc = BinaryPrimitives.ReadUInt32LittleEndian(slot[HeaderCrcAt..]);
         if (crc != Crc32C.Compute(slot[..HeaderCrcAt])) return false;
         var version = BinaryPrimitives.ReadUInt16LittleEndian(slot[4..]);
-        problem = "it does not start like a state journal";
+        problem = "it has an invalid magic number";
         if (BinaryPrimitives.ReadUInt32LittleEndian(slot) != Magic) return false;
-        if (version != Version) throw Newer($"has format {version}, and this version of RaftLog knows formats up to {Version}");
+        if (version != Version) throw Newer($"has format {version}, but this version of RaftLog supports formats up to {Version}");
         nodeUuid = new Guid(slot.Slice(8, 16), bigEndian: true);
         generation = BinaryPrimitives.ReadInt64LittleEndian(slot[24..]);
         return true;

@@ -46,7 +46,7 @@ internal sealed class JournalRecovery
             throw Corrupt(path, problem);
         }
 
-        if (owner != nodeUuid) throw Corrupt(path, $"it belongs to node uuid {owner}, and this node is {nodeUuid}");
+        if (owner != nodeUuid) throw Corrupt(path, $"it belongs to node uuid {owner}, but this node is {nodeUuid}");
         return new JournalRecovery(path, content, headerCrc).Scan(generation);
     }
 
@@ -57,9 +57,9 @@ internal sealed class JournalRecovery
     public static bool IsWhole(IDisk disk, string path, Guid nodeUuid) => !Run(disk, path, nodeUuid).HasRemains;
 
     public static StateJournalCorruptException Corrupt(string path, string problem, Exception? cause = null) => new(
-        $"{path} is damaged: {problem}. It holds this node's votes, and a node that forgets a vote can lose acknowledged records, so the "
-        + "broker does not start. Move the data directory away and start with an empty one: the node comes back as a new one and is "
-        + "refilled by the others. Restoring an older copy of this file is not safe.",
+        $"{path} is corrupt: {problem}. It stores this broker's Raft votes, and losing a vote can lose acknowledged records, so the "
+        + "broker does not start. Move the data directory away and start with an empty one: the broker rejoins as a new node and is "
+        + "refilled from the other brokers. Restoring an older copy of this file is not safe.",
         cause);
 
     private static byte[] Read(IDisk disk, string path)
@@ -67,7 +67,7 @@ internal sealed class JournalRecovery
         try
         {
             return AtomicFile.TryRead(disk, path, int.MaxValue)
-                ?? throw Corrupt(path, "the file is missing, and it is made together with the data directory");
+                ?? throw Corrupt(path, "the file is missing, although it is created with the data directory");
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Io)
         {
@@ -88,7 +88,7 @@ internal sealed class JournalRecovery
 
         RefuseIfFlushed(next, slots, crc);
         var writtenWith = JournalFormat.RecordsWrittenWith(_content);
-        if (next - 1 < writtenWith) throw Corrupt(_path, $"it was written with {writtenWith} records, and {next - 1} of them are left");
+        if (next - 1 < writtenWith) throw Corrupt(_path, $"it was written with {writtenWith} records, but only {next - 1} remain");
         return new JournalContent
         {
             Generation = generation,
@@ -110,7 +110,7 @@ internal sealed class JournalRecovery
     {
         if (!JournalFormat.TryReadRecord(Slot(slot), out var record))
         {
-            throw JournalFormat.Newer($"holds a record ({slot}) of a kind that this version of RaftLog does not know");
+            throw JournalFormat.Newer($"contains a record ({slot}) of a type that this version of RaftLog does not support");
         }
 
         if (record.Kind == JournalRecordKind.Deleted)
@@ -121,7 +121,7 @@ internal sealed class JournalRecovery
 
         if (_states.TryGetValue(record.Group, out var earlier) && !record.State.MayFollow(earlier))
         {
-            throw Corrupt(_path, $"record {slot} takes replica {record.Group} from {earlier} back to {record.State}");
+            throw Corrupt(_path, $"record {slot} reverts replica {record.Group} from {earlier} to {record.State}");
         }
 
         _states[record.Group] = record.State;
@@ -133,11 +133,11 @@ internal sealed class JournalRecovery
         {
             if (JournalFormat.IsIntact(Slot(later), later, _headerCrc) && JournalFormat.ReadPlace(Slot(later)).SyncedSlots >= end)
             {
-                throw Corrupt(_path, $"record {end} is unreadable, and record {later} says it had been synced");
+                throw Corrupt(_path, $"record {end} is unreadable, but record {later} shows that it had been fsynced");
             }
         }
 
-        if (end < slots && IsOneBitAway(end, previousCrc)) throw Corrupt(_path, $"a bit of record {end} has changed");
+        if (end < slots && IsOneBitAway(end, previousCrc)) throw Corrupt(_path, $"record {end} has a flipped bit");
     }
 
     private bool IsOneBitAway(uint slot, uint previousCrc)

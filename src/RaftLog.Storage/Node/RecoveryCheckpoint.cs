@@ -200,7 +200,7 @@ public sealed class RecoveryCheckpoint
         for (var at = HeaderBytes; at < body.Length; at += EntryBytes)
         {
             var (group, entry) = ReadEntry(body.Slice(at, EntryBytes));
-            if (!entries.TryAdd(group, entry)) return $"it names replica {group} twice";
+            if (!entries.TryAdd(group, entry)) return $"it lists replica {group} twice";
         }
 
         WasClean = (BinaryPrimitives.ReadUInt16LittleEndian(body[6..]) & CleanFlag) != 0;

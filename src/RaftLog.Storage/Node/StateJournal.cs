@@ -188,7 +188,7 @@ public sealed class StateJournal : IFlushable, IDisposable
         {
             Flush();
             lock (_gate) ThrowIfFailed();
-            if (IsStalledByFullDisk) throw new DiskException(DiskFailure.Full, Path, "there is no room for what has to be on record first");
+            if (IsStalledByFullDisk) throw new DiskException(DiskFailure.Full, Path, "the disk is full, so the replica state cannot be persisted");
         }
     }
 
