@@ -22,7 +22,7 @@ namespace RaftLog.Replication.Compaction;
 /// <param name="Remembered">The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.</param>
 internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArray<CleanMark> Marks, ImmutableArray<Offset> Remembered)
 {
-    private const byte Type = 2;
+    internal const byte Type = 2;
     private const byte Version = 1;
 
     /// <summary>The initial value for a log that was never compacted.</summary>

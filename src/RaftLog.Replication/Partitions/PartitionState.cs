@@ -65,14 +65,8 @@ internal sealed class PartitionState : IReplicatedState
                 else if (header.IsTransactional) Transactions.ReplayBatch(entry, header, stampedMs);
                 else Producers.Append(entry, header.ProducerId, header.ProducerEpoch, header.BaseSequence, stampedMs);
                 break;
-            case EntryKind.Command when CompactionOrder.IsOne(payload):
-                Transactions.SettleBefore(Compaction.Replay(entry.LastIndex, payload).End);
-                break;
             case EntryKind.Command:
-                var start = TrimCommand.Read(payload);
-                if (start <= _appendedStart) break;
-                _appendedStart = start;
-                _uncommittedStarts.Enqueue((entry.LastIndex, start));
+                ReplayCommand(entry.LastIndex, payload);
                 break;
             case EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap:
                 break;
@@ -83,7 +77,7 @@ internal sealed class PartitionState : IReplicatedState
 
     /// <inheritdoc/>
     public bool ForgetsAll(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
-        kind == EntryKind.Command && !CompactionOrder.IsOne(payload) && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
+        kind == EntryKind.Command && payload is [TrimCommand.Type, ..] && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
 
     /// <summary>Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost trim.</summary>
     public bool MayLackEntries => true;
@@ -150,6 +144,30 @@ internal sealed class PartitionState : IReplicatedState
         var read = Producers.ReadFrom(snapshot[9..]);
         if (snapshot[0] == SnapshotVersionWithSections) RestoreSections(lastIndex, snapshot[(9 + read)..]);
         else if (9 + read != snapshot.Length) throw new InvalidDataException("The partition's snapshot has trailing bytes.");
+    }
+
+    /// <summary>Dispatches on the command's type, which is its first byte.</summary>
+    /// <exception cref="InvalidDataException">The type is unknown. The replica stops rather than skip the command.</exception>
+    private void ReplayCommand(LogIndex index, ReadOnlySpan<byte> command)
+    {
+        switch (command)
+        {
+            case [TrimCommand.Type, ..]:
+                ReplayTrim(index, TrimCommand.Read(command));
+                break;
+            case [CompactionOrder.Type, ..]:
+                Transactions.SettleBefore(Compaction.Replay(index, command).End);
+                break;
+            default:
+                throw new InvalidDataException($"Unsupported partition command at index {index}: it was written by an unknown version of RaftLog.");
+        }
+    }
+
+    private void ReplayTrim(LogIndex index, Offset start)
+    {
+        if (start <= _appendedStart) return;
+        _appendedStart = start;
+        _uncommittedStarts.Enqueue((index, start));
     }
 
     private static void BeginSection(IBufferWriter<byte> output, byte tag, long length)

@@ -13,7 +13,7 @@ namespace RaftLog.Replication.Partitions;
 internal static class TrimCommand
 {
     internal const int Length = 10;
-    private const byte Type = 1;
+    internal const byte Type = 1;
     private const byte Version = 1;
 
     internal static Payload Write(PayloadPool pool, Offset logStartOffset)
@@ -29,7 +29,7 @@ internal static class TrimCommand
     internal static Offset Read(ReadOnlySpan<byte> payload)
     {
         if (payload.Length != Length || payload[0] != Type || payload[1] != Version)
-            throw new InvalidDataException("Unsupported partition command: it was written by an unknown version of RaftLog.");
+            throw new InvalidDataException("Unsupported trim command: it was written by an unknown version of RaftLog.");
         return new Offset(BinaryPrimitives.ReadInt64LittleEndian(payload[2..]));
     }
 }
