@@ -85,7 +85,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
             WriteCheckpointWhenDue();
             _host.ReopenWhatIsDue();
             _host.RetryDeletions();
-            _services.Cleaner.RunMaintenance();
+            _host.Cleaner.RunMaintenance();
             var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
             if (sinceRetention < _host.RetentionInterval && (_space.AcceptsProduces || sinceRetention < FullDiskRetentionInterval)) return Task.CompletedTask;
             _lastRetention = _services.Calendar.GetTimestamp();

@@ -21,6 +21,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
 {
     private readonly ReplicationEnvironment _environment;
     private readonly ReplicationServices _services;
+    private readonly PartitionServices _partitionServices;
     private readonly ILogger _logger;
     private readonly ConcurrentDictionary<RaftGroupId, Partition> _partitions = new();
     private readonly ConcurrentDictionary<TopicPartition, Partition> _byName = new();
@@ -54,10 +55,14 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _watch = new PeerLivenessMonitor(environment.Transport, environment.Options, environment.Random);
         _watch.LivenessChanged += TellLeadersOfLiveness;
         _watch.BrokerLost += TellReplicasOfLoss;
+        _partitionServices = new PartitionServices
+        {
+            Cleaner = new Cleaner(environment, () => Partitions, _logger),
+            Unopened = new UnopenedPartitionRejections(environment.Time),
+        };
         _services = new ReplicationServices(environment.Options)
         {
             Watch = _watch,
-            Cleaner = new Cleaner(environment, () => Partitions, _logger),
             Observer = environment.Observer,
             Refill = RefillSoon,
             ReopenLater = ReopenLater,
@@ -70,7 +75,6 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
             Random = environment.Random,
             Time = environment.Time,
             Calendar = environment.Calendar ?? environment.Time,
-            Unopened = new UnopenedPartitionRejections(environment.Time),
             Payloads = environment.Payloads,
             Logger = _logger,
         };
@@ -96,7 +100,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public UncleanRecovery Survivors { get; }
 
     /// <summary>Compacts the logs.</summary>
-    public Cleaner Cleaner => _services.Cleaner;
+    public Cleaner Cleaner => _partitionServices.Cleaner;
 
     /// <summary>Runs the periodic disk, clock and retention checks immediately. For tests.</summary>
     public Task RunMaintenanceAsync() => _maintenance.RunAsync();
@@ -126,8 +130,8 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// </summary>
     public event Action? ReportsPending
     {
-        add => _services.Reports.Pending += value;
-        remove => _services.Reports.Pending -= value;
+        add => _partitionServices.Reports.Pending += value;
+        remove => _partitionServices.Reports.Pending -= value;
     }
 
     /// <summary>
@@ -150,7 +154,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public int MovesUnderWay => _services.Moves;
 
     /// <summary>Each follower broker's total lag in entries for locally led partitions, as of the last tick.</summary>
-    public IReadOnlyList<(NodeId Follower, long Entries)> FollowerLags => _services.Lags.List();
+    public IReadOnlyList<(NodeId Follower, long Entries)> FollowerLags => _partitionServices.Lags.List();
 
     /// <summary>The number of groups that get ticks.</summary>
     public int AwakeCount => _services.Awake.Count;
@@ -182,7 +186,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <param name="producerEpoch">The producer epoch.</param>
     /// <param name="baseSequence">The batch's first sequence number.</param>
     public void NoteRefusal(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
-        _services.Unopened.Add(id, producerId, producerEpoch, baseSequence);
+        _partitionServices.Unopened.Add(id, producerId, producerEpoch, baseSequence);
 
     /// <summary>Opens this broker's replica of a partition, creating it if the journal has no record of it. Blocks.</summary>
     /// <param name="id">Topic id and partition.</param>
@@ -232,7 +236,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public bool TakeReports(List<PartitionReport> reports)
     {
         ArgumentNullException.ThrowIfNull(reports);
-        return _services.Reports.Take(reports);
+        return _partitionServices.Reports.Take(reports);
     }
 
     /// <summary>Makes every locally led partition report again, for a new controller. Thread-safe.</summary>
@@ -379,7 +383,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         var state = new PartitionState(_producerLimits);
         var recovered = recovery.Open(id, ReplicaFolders.Of(name, id), voters, settings.ToLogOptions(), state, !settings.SyncsBeforeAck, damage);
         isFirstOfNew = IsFirstOfNew(recovered, voters);
-        return new Partition(id, name, settings, ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck), _services, recovered, state, voters);
+        return new Partition(id, name, settings, ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck), _services, _partitionServices, recovered, state, voters);
     }
 
     private RaftReplica? Find(RaftGroupId id) =>

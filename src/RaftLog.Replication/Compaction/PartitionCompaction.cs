@@ -18,14 +18,15 @@ internal sealed class PartitionCompaction : IDeferred
     private readonly PartitionLog _log;
     private readonly PartitionState _state;
     private readonly ReplicationServices _services;
+    private readonly Cleaner _cleaner;
     private volatile CompactionOrder _order = CompactionOrder.None;
     private volatile CompactionProgress _progress;
     private volatile Assignment? _assignment;
 
     /// <summary>Blocks on a disk read if the partition has ever been compacted.</summary>
-    internal PartitionCompaction(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services)
+    internal PartitionCompaction(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services, Cleaner cleaner)
     {
-        (Partition, _replica, _log, _state, _services) = (partition, replica, replica.Store, state, services);
+        (Partition, _replica, _log, _state, _services, _cleaner) = (partition, replica, replica.Store, state, services, cleaner);
         _progress = state.Compaction.Last.IsEmpty ? CompactionProgress.None : CompactionProgress.Read(_log.Rewriter.ReadNote());
         replica.Cleaned.End = _progress.End;
     }
@@ -47,7 +48,7 @@ internal sealed class PartitionCompaction : IDeferred
     /// <summary>Resumes pending work or, on a leader, checks whether a new order is due. Thread-safe.</summary>
     internal void Look(bool mayOrder)
     {
-        if (_services.Cleaner.Options.IsPaused) return;
+        if (_cleaner.Options.IsPaused) return;
         if (IsPending || _progress.BeforeCorruption is not null) _replica.Post(new AssignOperation(this));
         if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Decisions.Submit(new OrderDecision(this));
     }
@@ -81,7 +82,7 @@ internal sealed class PartitionCompaction : IDeferred
         _replica.Post(new AssignOperation(this));
     }
 
-    void IDeferred.Deliver() => _services.Cleaner.Add(this);
+    void IDeferred.Deliver() => _cleaner.Add(this);
 
     /// <summary>Passes the order to the cleaner once its whole range is durable in closed local segments.</summary>
     private void Assign()

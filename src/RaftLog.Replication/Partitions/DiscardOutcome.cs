@@ -1,6 +1,6 @@
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The result of <see cref="Partition.DiscardCorruptAsync"/>.</summary>
+/// <summary>The result of a request to discard corrupt ranges.</summary>
 public enum DiscardOutcome
 {
     /// <summary>The ranges are durably replaced by gaps.</summary>

@@ -7,7 +7,7 @@ namespace RaftLog.Replication.Partitions;
 /// Checks that an idempotent producer's batch is next in sequence, using the producer state and the rejected batches that the client may retry. Used
 /// only on the pump.
 /// </summary>
-internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable producers, ReplicationServices services)
+internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable producers, ReplicationServices services, UnopenedPartitionRejections unopened)
 {
     private static readonly Term FirstTerm = new(1);
 
@@ -20,7 +20,7 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     private bool _hasHadOthers = !replica.Node.IsLoneVoter();
 
     /// <summary>Loaded at the first produce, to include the batches that the broker rejected before this replica was open.</summary>
-    private RejectedBatches RefusedHere => _refused ??= services.Unopened.Take(replica.Id);
+    private RejectedBatches RefusedHere => _refused ??= unopened.Take(replica.Id);
 
     /// <summary>Checks a batch that is about to be appended.</summary>
     /// <param name="batch">A batch with a producer id.</param>

@@ -43,6 +43,7 @@ public sealed class Partition : IReplicaListener
         PartitionSettings settings,
         ReplicaSettings groupSettings,
         ReplicationServices services,
+        PartitionServices partitionServices,
         RecoveredReplica recovered,
         PartitionState state,
         IReadOnlyList<Member> initialVoters)
@@ -55,14 +56,14 @@ public sealed class Partition : IReplicaListener
         _log = recovered.Log;
         _state = state;
         Replica = new RaftReplica(id, groupSettings, services, recovered, state, this);
-        _produces = new ProduceQueue(this, Replica, state, services);
+        _produces = new ProduceQueue(this, Replica, state, services, partitionServices.Unopened);
         _reader = new PartitionReader(this, _log, services);
         _move = new ReassignmentDriver(Replica, services);
-        _reporter = new PartitionReporter(this, Replica, services.Reports);
+        _reporter = new PartitionReporter(this, Replica, partitionServices.Reports);
         _trims = new PartitionTrims(this, Replica, state, services);
         _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
-        Compaction = new PartitionCompaction(this, Replica, state, services);
-        _lags = new FollowerLagContribution(Replica, services.Lags);
+        Compaction = new PartitionCompaction(this, Replica, state, services, partitionServices.Cleaner);
+        _lags = new FollowerLagContribution(Replica, partitionServices.Lags);
         _watchers = new PartitionWatchers(this);
         AdvanceTransactions();
         _status = new PublishedStatus(CurrentStatus());

@@ -46,10 +46,10 @@ internal sealed class ProduceQueue
     private bool _isBetweenLeaders;
     private int _ticksBetweenLeaders;
 
-    internal ProduceQueue(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services)
+    internal ProduceQueue(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services, UnopenedPartitionRejections unopened)
     {
         (_partition, _replica, _node, _producers, _services) = (partition, replica, replica.Node, state.Producers, services);
-        _idempotence = new IdempotenceCheck(replica, state.Producers, services);
+        _idempotence = new IdempotenceCheck(replica, state.Producers, services, unopened);
         _guard = new VerificationGuard(partition, this, state.Producers);
         _syncs = new LocalFsyncTimes(services.Time);
     }

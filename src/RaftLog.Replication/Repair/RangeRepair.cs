@@ -74,14 +74,14 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         foreach (var segment in _segments) segment.EndDiscarding(isDone: false);
     }
 
-    /// <summary>See <see cref="Partition.DescribeCorruptionAsync"/>. Thread-safe.</summary>
+    /// <summary>Lists the known corrupt ranges by offset, and retries their repair. Thread-safe.</summary>
     internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => AskAsync<IReadOnlyList<CorruptRange>>([], respond =>
     {
         respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Damage.Index).Select(static range => range.Describe())]);
         RetryNow();
     });
 
-    /// <summary>See <see cref="Partition.DiscardCorruptAsync"/>. Thread-safe.</summary>
+    /// <summary>Replaces lost ranges with gap entries, and rewrites their segments. Thread-safe.</summary>
     internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => AskAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
 
     private Task<T> AskAsync<T>(T whenStopped, Action<Action<T>> ask)

@@ -35,7 +35,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     /// <summary>True if no transfer is needed or in progress.</summary>
     internal bool MayRest => !_isUnderWay && Reason() == HandoverReason.None;
 
-    /// <summary>See <see cref="Partition.DeferPreferredLeader"/>. Thread-safe.</summary>
+    /// <summary>While true, the transfer to the preferred replica is postponed for a limited time. Thread-safe.</summary>
     internal bool IsDeferred
     {
         get => _isDeferred;

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Peers;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -88,18 +86,8 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     /// <summary>Tracks broker liveness and quiesced groups.</summary>
     internal required PeerLivenessMonitor Watch { get; init; }
 
-    internal required Cleaner Cleaner { get; init; }
-
     /// <summary>The replicas that get ticks.</summary>
     internal AwakeReplicas Awake { get; } = new();
-
-    /// <summary>The pending leader reports for the controller.</summary>
-    internal PendingReports Reports { get; } = new();
-
-    internal FollowerLags Lags { get; } = new();
-
-    /// <summary>The batches rejected because their partition was not open yet.</summary>
-    internal required UnopenedPartitionRejections Unopened { get; init; }
 
     /// <summary>True while free disk space is below the minimum, so that produces are rejected before the disk is full.</summary>
     internal bool RefusesWrites

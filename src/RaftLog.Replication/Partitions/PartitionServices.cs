@@ -1,0 +1,18 @@
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Peers;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>The services and state that a broker's partitions share, and that other Raft groups do not need.</summary>
+internal sealed class PartitionServices
+{
+    internal required Cleaner Cleaner { get; init; }
+
+    /// <summary>The pending leader reports for the controller.</summary>
+    internal PendingReports Reports { get; } = new();
+
+    internal FollowerLags Lags { get; } = new();
+
+    /// <summary>The batches rejected because their partition was not open yet.</summary>
+    internal required UnopenedPartitionRejections Unopened { get; init; }
+}
