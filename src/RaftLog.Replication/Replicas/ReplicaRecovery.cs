@@ -66,7 +66,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         var isYoung = isKnown && (Failed is not null || foundDamage is not null || (replica.Flags & ReplicaFlags.Refilling) != 0);
         var isOnRecord = !isYoung || environment.Journal.IsSettled;
         var flagsOnRecord = replica.Flags;
-        if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0 && (Failed is { Failure: not null } || environment.Directory.HasFailedSync(directory)))
+        if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0 && (Failed is { Failure: not null } || ReadOnlyLog.HasFailedSync(environment.Directory.Disk, directory)))
         {
             replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
 

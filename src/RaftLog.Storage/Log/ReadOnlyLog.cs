@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Log;
 
@@ -21,6 +22,17 @@ public static class ReadOnlyLog
         {
             throw new StorageFailedException(e.Path, "the log cannot be read", e);
         }
+    }
+
+    /// <summary>
+    /// True if an fsync of the log in <paramref name="directory"/> failed and the log has not been reopened since. Earlier writes may be lost, even
+    /// if they can still be read from the page cache.
+    /// </summary>
+    public static bool HasFailedSync(IDisk disk, string directory)
+    {
+        ArgumentNullException.ThrowIfNull(disk);
+        var last = disk.ListFiles(directory).Where(static name => name.EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)).Max(StringComparer.Ordinal);
+        return last is not null && FailedSync.IsMarked(disk, $"{directory}/{last}");
     }
 
     private static Segment[] ListSegments(SegmentFiles files, RaftGroupId group)

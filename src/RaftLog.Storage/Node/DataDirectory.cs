@@ -205,16 +205,6 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>
-    /// True if an fsync of the log in <paramref name="directory"/> failed and the log has not been reopened since. Earlier writes may be lost, even
-    /// if they can still be read from the page cache.
-    /// </summary>
-    public bool HasFailedSync(string directory)
-    {
-        var last = Disk.ListFiles(directory).Where(static name => name.EndsWith(SegmentNames.LogSuffix, StringComparison.Ordinal)).Max(StringComparer.Ordinal);
-        return last is not null && FailedSync.IsMarked(Disk, $"{directory}/{last}");
-    }
-
-    /// <summary>
     /// Durably renames a corrupt replica's folder into quarantine, if the folder exists. Quarantined folders stay until the operator deletes them,
     /// because each may hold the last copy of some records.
     /// </summary>
