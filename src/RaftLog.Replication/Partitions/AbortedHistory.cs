@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 
 namespace RaftLog.Replication.Partitions;
 
-/// <summary>The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54). <see cref="AbortedScan"/> finds the older ones.</summary>
+/// <summary>The newest aborted transactions whose records a log may still hold, in the order of their markers (KP-54). <c>AbortedScan</c> finds the older ones.</summary>
 /// <remarks>
 /// Immutable, so that a reader can filter its batches with the history taken before the read, despite concurrent trims or compaction. Successive
 /// versions share one array, so only the newest version may be added to.
