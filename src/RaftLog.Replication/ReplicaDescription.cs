@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
+using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
@@ -48,7 +49,7 @@ public sealed record ReplicaDescription(Member Self)
         return new ReplicaDescription(new Member(node.SelfId, node.ReplicaUuid))
         {
             IsLeader = replica.Members.LeadsLivingMajority,
-            IsDamaged = replica.Health >= Partitions.PartitionHealth.Failed,
+            IsDamaged = replica.Health >= PartitionHealth.Failed,
             IsSuspect = node.IsSuspect,
             IsRefilling = node.IsRefilling,
             HasMissedConfiguration = node.HasMissedConfiguration,
