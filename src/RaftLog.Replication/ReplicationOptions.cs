@@ -69,7 +69,7 @@ public sealed record ReplicationOptions
     /// <summary>The interval between retention checks.</summary>
     public TimeSpan RetentionInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>The initial value of <see cref="Compaction.Cleaner.Options"/>.</summary>
+    /// <summary>The initial options of <see cref="ReplicationHost.Cleaner"/>.</summary>
     public CleanerOptions Cleaner { get; init; } = new();
 
     /// <summary>The interval between maintenance rounds (disk space, clock and checkpoints).</summary>
