@@ -34,14 +34,14 @@ public class StorageTests(LiveCluster live)
         var entries = (await scene.DoAsync($"{Dump} -o json")).Items.Select(static entry => entry.GetProperty("position").GetInt32()).ToArray();
 
         await VerifyAsync([.. sound, .. new byte[4096]], ExitCode.Done, "STATE sound");
-        await VerifyAsync([.. sound, .. "half an entry"u8], ExitCode.Done, "a start cuts it off");
-        await VerifyAsync(sound[..entries[^1]], ExitCode.Failed, "had been synced up to");
+        await VerifyAsync([.. sound, .. "half an entry"u8], ExitCode.Done, "truncates it at startup");
+        await VerifyAsync(sound[..entries[^1]], ExitCode.Failed, "had been fsynced up to");
         await VerifyAsync(Flipped(entries[^1] + 70), ExitCode.Failed, "offsets 2 to 2 cannot be read");
-        await VerifyAsync(Flipped(20), ExitCode.Failed, "the segment header's CRC differs");
+        await VerifyAsync(Flipped(20), ExitCode.Failed, "segment header CRC mismatch");
         await VerifyAsync(Flipped(entries[^2] + 20), ExitCode.Failed, "offsets 1 to 1 cannot be read");
         Assert.Equal(["one", "three"], ValuesOf((await scene.RunAsync($"{Dump} --records -o json")).Fails(ExitCode.Failed, $"at byte {entries[^2]}")));
         Directory.Delete(Path.GetDirectoryName(segment)!, recursive: true);
-        (await scene.RunAsync(Verify)).Fails(ExitCode.Failed, "none of its segments is found");
+        (await scene.RunAsync(Verify)).Fails(ExitCode.Failed, "all of its segments are missing");
 
         byte[] Flipped(int position) => [.. sound.Select((value, i) => i == position ? (byte)(value ^ 1) : value)];
 
@@ -69,7 +69,7 @@ public class StorageTests(LiveCluster live)
         await scene.DoAsync(Verify);
         File.Delete(Directory.GetFiles(scene.Shell.Folder, "*.log", SearchOption.AllDirectories).Where(path => path.Contains(scene.Orders, StringComparison.Ordinal)).Order().ToArray()[^2]);
 
-        (await scene.RunAsync(Verify)).Fails(ExitCode.Failed, "and the one before ends at");
+        (await scene.RunAsync(Verify)).Fails(ExitCode.Failed, "but the previous segment ends at");
     }
 
     private static IEnumerable<string?> ValuesOf(Outcome dump) =>

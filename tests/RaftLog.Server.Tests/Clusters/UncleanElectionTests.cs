@@ -26,7 +26,7 @@ public sealed class UncleanElectionTests
 
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
         Assert.True(cluster.Log.Says("orders-0 has lost its majority and goes on from broker 1's replica"));
-        Assert.True(cluster.Log.Says("orders-0 has lost its majority for good, and goes on from this broker's replica alone"));
+        Assert.True(cluster.Log.Says("orders-0 has permanently lost its majority and continues from this broker's replica alone"));
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
         cluster.Wipe(7);
         cluster.Wipe(8);

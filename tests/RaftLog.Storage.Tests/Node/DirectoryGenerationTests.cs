@@ -124,7 +124,7 @@ public sealed class DirectoryGenerationTests
         DirectoryGeneration.Load(disk).Grow();
         disk.FlipBit(DirectoryGeneration.Path, 8, 0);
 
-        Assert.Contains("damaged", DirectoryGeneration.Load(disk).Doubt, StringComparison.Ordinal);
+        Assert.Contains("corrupt", DirectoryGeneration.Load(disk).Doubt, StringComparison.Ordinal);
     }
 
     [Fact]
