@@ -52,19 +52,19 @@ internal static class AuthenticationChecks
             ("issuer", oauth.Issuer is not null, true),
             ("audience", oauth.Audience is not null, oauth.Audiences.Count == 0),
             ("audiences", oauth.Audiences.Count > 0, false),
-            ("keysFile", oauth.KeysFile is not null, oauth.KeysUrl is null && !isDiscovered),
-            ("keysUrl", oauth.KeysUrl is not null, false),
+            ("jwksFile", oauth.KeysFile is not null, oauth.KeysUrl is null && !isDiscovered),
+            ("jwksUrl", oauth.KeysUrl is not null, false),
         ];
         foreach (var (key, isSet, isRequired) in keys)
         {
-            var advice = key == "keysFile" ? "; set it or keysUrl, or give an https address as the issuer" : "";
+            var advice = key == "jwksFile" ? "; set it or jwksUrl, or give an https address as the issuer" : "";
             if (isOffered && isRequired && !isSet) errors.Add($"{path}.oauth.{key}", $"is required because {path}.mechanisms has OAUTHBEARER{advice}");
             if (!isOffered && isSet) errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
         }
 
-        if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.keysUrl", $"is one source of keys too many; set it or {path}.oauth.keysFile");
+        if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.jwksUrl", $"is one source of keys too many; set it or {path}.oauth.jwksFile");
         if (oauth.KeysUrl is { } url && !KeyUrl.IsSafe(url))
-            errors.Add($"{path}.oauth.keysUrl", "is no https address; whoever could change the answer on its way could log in as anybody. http is for localhost only, and an address holds no password");
+            errors.Add($"{path}.oauth.jwksUrl", "is no https address; whoever could change the answer on its way could log in as anybody. http is for localhost only, and an address holds no password");
     }
 
     internal static void AddWarnings(BrokerOptions options, List<string> warnings)

@@ -5,6 +5,12 @@ internal abstract class ConfigKey(string name, string doc)
 {
     public string Name => name;
 
+    /// <summary>The name that earlier releases used for this value. Every source accepts it; errors and listings show <see cref="Name"/>.</summary>
+    public string? Alias { get; init; }
+
+    /// <summary>The name, followed by the alias if there is one.</summary>
+    public string[] AcceptedNames => Alias is null ? [Name] : [Name, Alias];
+
     /// <summary>One or two sentences for the reference.</summary>
     public string Doc => doc;
 
@@ -58,10 +64,12 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
     {
         foreach (var (name, child) in mapping.Children)
         {
-            var key = keys.FirstOrDefault(k => k.Name == name);
-            var childPath = Join(path, name);
+            var key = keys.FirstOrDefault(k => k.Name == name || k.Alias == name);
+            var childPath = Join(path, key?.Name ?? name);
             errors.Remember(childPath, child.Origin);
-            if (key is not null) key.Bind(owner, child, childPath, errors);
+            if (key is not null && key.Name != name && mapping.Children.ContainsKey(key.Name))
+                errors.Add(child.Origin, childPath, $"duplicate key; remove its alias '{name}'");
+            else if (key is not null) key.Bind(owner, child, childPath, errors);
             else if (FollowsPassword(mapping, child)) errors.Add(child.Origin, path, "unknown key after the password; quote a password that has a comma");
             else errors.Add(child.Origin, childPath, "unknown key" + Suggestion.Hint(name, NamesOf(keys)));
         }
@@ -90,7 +98,8 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
 /// <param name="Bounds">A description of the allowed values; empty if the key's description covers them.</param>
 /// <param name="Doc">The key's description, in one or two sentences.</param>
 /// <param name="JsonSchema">The JSON schema of the value. For a list, the schema of its single-string form, if any.</param>
-internal sealed record KeyDescription(string Path, KeyShape Shape, string? Default, string Bounds, string Doc, string JsonSchema);
+/// <param name="Alias">The name that earlier releases used, if any.</param>
+internal sealed record KeyDescription(string Path, KeyShape Shape, string? Default, string Bounds, string Doc, string JsonSchema, string? Alias = null);
 
 /// <summary>A key with one value.</summary>
 internal sealed class ValueKey<TOwner, TValue>(
@@ -128,7 +137,7 @@ internal sealed class ValueKey<TOwner, TValue>(
     }
 
     public override void Describe(TOwner owner, string path, Action<KeyDescription> visit) =>
-        visit(new KeyDescription(path, Shape, IsRequired ? null : type.Format(get(owner)), type.Bounds ?? "", Doc, type.JsonSchema));
+        visit(new KeyDescription(path, Shape, IsRequired ? null : type.Format(get(owner)), type.Bounds ?? "", Doc, type.JsonSchema, Alias));
 
     public override void List(TOwner owner, string path, Action<string, string> visit) => visit(path, type.Format(get(owner)));
 }

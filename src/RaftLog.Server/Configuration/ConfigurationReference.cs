@@ -22,7 +22,8 @@ internal static class ConfigurationReference
                 _ => $"`{key.Default}`",
             };
             var name = key.Shape == KeyShape.Value ? $"`{key.Path}`" : $"**`{key.Path}`**";
-            text.Append($"| {name} | {fallback} | {key.Bounds} | {key.Doc} |\n");
+            var alias = key.Alias is null ? "" : $" Alias: `{key.Alias}`.";
+            text.Append($"| {name} | {fallback} | {key.Bounds} | {key.Doc}{alias} |\n");
         });
         return text.ToString();
     }
@@ -37,7 +38,9 @@ internal static class ConfigurationReference
         {
             var dot = key.Path.LastIndexOf('.');
             var node = NodeOf(key);
-            containers[dot < 0 ? "" : key.Path[..dot]].Add(key.Path[(dot + 1)..], node);
+            var (container, name) = (containers[dot < 0 ? "" : key.Path[..dot]], key.Path[(dot + 1)..]);
+            container.Add(name, node);
+            if (key.Alias is { } alias) container.Add(alias, NodeOf(key with { Doc = $"Alias of `{name}`." }));
             if (key.Shape == KeyShape.Section) containers.Add(key.Path, PropertiesOf(node));
             if (key.Shape == KeyShape.List) containers.Add(key.Path + ".N", PropertiesOf(node["items"]!.AsObject()));
         });

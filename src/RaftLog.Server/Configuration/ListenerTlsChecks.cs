@@ -49,7 +49,7 @@ internal static class ListenerTlsChecks
 
         ReadOnlySpan<(string, bool)> keys =
         [
-            ("ca", tls.Ca is not null), ("withdrawn", tls.Withdrawn is not null), ("principalRules", tls.PrincipalRules is not null),
+            ("ca", tls.Ca is not null), ("revoked", tls.Withdrawn is not null), ("principalRules", tls.PrincipalRules is not null),
             ("principalFrom", tls.PrincipalFrom != TlsPrincipalSource.Subject),
         ];
         foreach (var (name, isSet) in keys)

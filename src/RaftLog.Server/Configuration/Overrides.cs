@@ -167,6 +167,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
 
     private void Put(RawNode parent, ConfigKey key, bool isLast, string path, RawNode value)
     {
+        if (key.Alias is { } alias) parent.Children.Remove(alias); // an override replaces the file's value under either name
         if (!isLast && key.Shape == KeyShape.Value) errors.Add(value.Origin, path, "is a value; there is nothing below it");
         else if (key.Shape is KeyShape.Section or KeyShape.KafkaConfigs) errors.Add(value.Origin, path, "is a section, not a value" + SectionHint(key.Children));
         else parent.Children[key.Name] = value;
@@ -201,7 +202,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     }
 
     private static ConfigKey? Find(IReadOnlyList<ConfigKey> keys, string segment, bool isEnvironment) =>
-        keys.FirstOrDefault(k => string.Equals(k.Name, segment, isEnvironment ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal));
+        keys.FirstOrDefault(k => k.AcceptedNames.Contains(segment, isEnvironment ? StringComparer.OrdinalIgnoreCase : StringComparer.Ordinal));
 
     /// <summary>Shell variable names cannot contain dots, so they spell Kafka config names with underscores.</summary>
     private static string KafkaConfigName(string[] segments, bool isEnvironment) =>

@@ -36,19 +36,19 @@ internal static class SecurityKeys
             o => o.SessionLifetime, (o, v) => o.SessionLifetime = v,
             "The time until a client must re-authenticate with its current credentials (KIP-368); clients that cannot do this reconnect. Null for as long as the connection."),
         new SectionKey<ListenerSaslOptions, ListenerOAuthOptions>("oauth", o => o.OAuth,
-            "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `keysFile` and `keysUrl`, OpenID Connect discovery at the issuer finds the keys.",
+            "Which tokens (JWT) are accepted with `OAUTHBEARER`. The issuer and an audience are required then. Without `jwksFile` and `jwksUrl`, OpenID Connect discovery at the issuer finds the keys.",
             Text<ListenerOAuthOptions>("issuer", "an issuer", o => o.Issuer, (o, v) => o.Issuer = v, "The required `iss` claim."),
             Text<ListenerOAuthOptions>("audience", "an audience", o => o.Audience, (o, v) => o.Audience = v, "The required `aud` claim."),
             new NamesKey<ListenerOAuthOptions>("audiences", o => o.Audiences, "Several audiences, beside or instead of `audience`. A token must name one of them."),
-            Text<ListenerOAuthOptions>("keysFile", "a file", o => o.KeysFile, (o, v) => o.KeysFile = v,
-                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds."),
-            Text<ListenerOAuthOptions>("keysUrl", "an address", o => o.KeysUrl, (o, v) => o.KeysUrl = v,
-                "The issuer's `jwks_uri`, instead of `keysFile`. `https`, or `http` on this machine."),
+            Text<ListenerOAuthOptions>("jwksFile", "a file", o => o.KeysFile, (o, v) => o.KeysFile = v,
+                "A file with the issuer's public keys, as a JWK set. A changed file is reloaded within seconds.", alias: "keysFile"),
+            Text<ListenerOAuthOptions>("jwksUrl", "an address", o => o.KeysUrl, (o, v) => o.KeysUrl = v,
+                "The issuer's `jwks_uri`, instead of `jwksFile`. `https`, or `http` on this machine.", alias: "keysUrl"),
             new ValueKey<ListenerOAuthOptions, string>("nameClaim", new Text("a claim"), o => o.NameClaim, (o, v) => o.NameClaim = v,
                 "The claim that holds the user's name."),
             new ValueKey<ListenerOAuthOptions, TimeSpan>("clockSkew", new Duration(TimeSpan.Zero, TimeSpan.FromMinutes(10)), o => o.ClockSkew, (o, v) => o.ClockSkew = v,
                 "The tolerated clock skew between the issuer and the broker.")));
 
-    private static ValueKey<TOwner, string?> Text<TOwner>(string name, string label, Func<TOwner, string?> get, Action<TOwner, string?> set, string doc) =>
-        new(name, new OptionalText(new Text(label)), get, set, doc);
+    private static ValueKey<TOwner, string?> Text<TOwner>(string name, string label, Func<TOwner, string?> get, Action<TOwner, string?> set, string doc, string? alias = null) =>
+        new(name, new OptionalText(new Text(label)), get, set, doc) { Alias = alias };
 }

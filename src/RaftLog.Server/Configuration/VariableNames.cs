@@ -19,12 +19,12 @@ internal static class VariableNames
 
     private static string? Find(IReadOnlyList<ConfigKey> keys, string folded)
     {
-        foreach (var key in keys)
+        foreach (var (key, name) in keys.SelectMany(static k => k.AcceptedNames, static (k, n) => (k, n)))
         {
-            var own = Fold(key.Name);
+            var own = Fold(name);
             if (folded.StartsWith(own, StringComparison.Ordinal) && Below(key, folded[own.Length..]) is { } rest)
             {
-                return Separator + key.Name.ToUpperInvariant() + rest;
+                return Separator + name.ToUpperInvariant() + rest;
             }
         }
 

@@ -56,16 +56,16 @@ public sealed class LoginConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("issuer: i, audience: a, keysFile: f", null)]
-    [InlineData("issuer: i, audience: a, keysUrl: 'https://issuer.test/keys'", null)]
-    [InlineData("issuer: i, audience: a, keysUrl: 'http://127.0.0.1:4000/keys'", null)]
-    [InlineData("audience: a, keysFile: f", "oauth.issuer: is required because listeners.0.sasl.mechanisms has OAUTHBEARER")]
-    [InlineData("issuer: i, keysFile: f", "oauth.audience: is required")]
-    [InlineData("issuer: i, audience: a", "oauth.keysFile: is required because listeners.0.sasl.mechanisms has OAUTHBEARER; set it or keysUrl")]
-    [InlineData("issuer: i, audience: a, keysFile: f, keysUrl: 'https://issuer.test/keys'", "oauth.keysUrl: is one source of keys too many")]
-    [InlineData("issuer: i, audience: a, keysUrl: 'http://issuer.test/keys'", "oauth.keysUrl: is no https address")]
-    [InlineData("issuer: i, audience: a, keysUrl: 'https://me:hidden@issuer.test/keys'", "oauth.keysUrl: is no https address")]
-    [InlineData("issuer: i, audience: a, keysUrl: issuer.test", "oauth.keysUrl: is no https address")]
+    [InlineData("issuer: i, audience: a, jwksFile: f", null)]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'https://issuer.test/keys'", null)]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'http://127.0.0.1:4000/keys'", null)]
+    [InlineData("audience: a, jwksFile: f", "oauth.issuer: is required because listeners.0.sasl.mechanisms has OAUTHBEARER")]
+    [InlineData("issuer: i, jwksFile: f", "oauth.audience: is required")]
+    [InlineData("issuer: i, audience: a", "oauth.jwksFile: is required because listeners.0.sasl.mechanisms has OAUTHBEARER; set it or jwksUrl")]
+    [InlineData("issuer: i, audience: a, jwksFile: f, jwksUrl: 'https://issuer.test/keys'", "oauth.jwksUrl: is one source of keys too many")]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'http://issuer.test/keys'", "oauth.jwksUrl: is no https address")]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'https://me:hidden@issuer.test/keys'", "oauth.jwksUrl: is no https address")]
+    [InlineData("issuer: i, audience: a, jwksUrl: issuer.test", "oauth.jwksUrl: is no https address")]
     public void Tokens_need_an_issuer_an_audience_and_keys_that_nobody_can_change(string oauth, string? expected)
     {
         var configuration = Load.All($"{Listener}    sasl: {{ mechanisms: OAUTHBEARER, oauth: {{ {oauth} }} }}", []);
@@ -77,8 +77,8 @@ public sealed class LoginConfigurationTests : IDisposable
 
     [Fact]
     public void Keys_for_tokens_that_nobody_may_send_are_refused() => Assert.Contains(
-        "oauth.keysFile: has no effect, because listeners.0.sasl.mechanisms has no OAUTHBEARER",
-        Assert.Single(Load.All($"{Listener}    sasl: {{ oauth: {{ keysFile: f }} }}", []).Lines()), StringComparison.Ordinal);
+        "oauth.jwksFile: has no effect, because listeners.0.sasl.mechanisms has no OAUTHBEARER",
+        Assert.Single(Load.All($"{Listener}    sasl: {{ oauth: {{ jwksFile: f }} }}", []).Lines()), StringComparison.Ordinal);
 
     [Fact]
     public void Nobody_believes_that_clients_log_in_where_they_do_not()
