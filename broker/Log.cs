@@ -20,24 +20,24 @@ internal static partial class Log
     [LoggerMessage(5, LogLevel.Information, "try it: echo hello | kcat -b {Kafka} -P -t greetings && kcat -b {Kafka} -C -t greetings -e")]
     public static partial void FirstStartTryIt(ILogger logger, string kafka);
 
-    [LoggerMessage(6, LogLevel.Information, "asked to stop, draining for at most {DrainSeconds} s")]
+    [LoggerMessage(6, LogLevel.Information, "shutdown requested, draining for at most {DrainSeconds} s")]
     public static partial void Draining(ILogger logger, int drainSeconds);
 
     [LoggerMessage(7, LogLevel.Information, "stopped")]
     public static partial void Stopped(ILogger logger);
 
-    [LoggerMessage(8, LogLevel.Warning, "not everything was finished after {Seconds} s; stopping anyway")]
+    [LoggerMessage(8, LogLevel.Warning, "shutdown timed out after {Seconds} s; stopping anyway")]
     public static partial void DrainTimedOut(ILogger logger, int seconds);
 
     [LoggerMessage(9, LogLevel.Error, "draining failed; stopping anyway")]
     public static partial void DrainFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(11, LogLevel.Warning, "lines are missing before this one: writing to stderr failed {Failures} times ({Reason})")]
+    [LoggerMessage(11, LogLevel.Warning, "log lines were dropped before this one: writing to stderr failed {Failures} times ({Reason})")]
     public static partial void LinesLost(ILogger logger, long failures, string reason);
 
-    [LoggerMessage(10, LogLevel.Debug, "the cause of the failure that was told on stderr")]
+    [LoggerMessage(10, LogLevel.Debug, "stack trace of the failure reported on stderr")]
     public static partial void FailureCause(ILogger logger, Exception exception);
 
-    [LoggerMessage(12, LogLevel.Warning, "the service manager at NOTIFY_SOCKET cannot be told how the broker is doing, and the broker goes on: {Reason}. Under systemd with Type=notify, check the unit: systemd ends a service that it does not hear from")]
+    [LoggerMessage(12, LogLevel.Warning, "cannot notify the service manager at NOTIFY_SOCKET: {Reason}. The broker keeps running. Under systemd with Type=notify, check the unit: systemd kills a service that does not report readiness")]
     public static partial void ServiceManagerNotTold(ILogger logger, string reason);
 }

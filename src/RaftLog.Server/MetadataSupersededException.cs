@@ -5,4 +5,4 @@ namespace RaftLog.Server;
 /// this broker and starts it again; the broker then rejoins by itself.
 /// </summary>
 public sealed class MetadataSupersededException()
-    : Exception("The cluster's metadata was recovered from another broker's data directory. Start this broker again: it then rejoins the cluster by itself.");
+    : Exception("The cluster's metadata was recovered from another broker's data directory. Start this broker again: it then rejoins the cluster automatically.");

@@ -55,7 +55,7 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
-        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("A malformed question for partitions' ends.");
+        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("Malformed high watermark request.");
         var output = new ArrayBufferWriter<byte>(Math.Max(1, count * sizeof(long)));
         var writer = new KafkaWriter(output);
         for (var i = 0; i < count; i++) writer.WriteInt64(EndHere(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));

@@ -22,7 +22,7 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
     internal async Task<string?> AppendAsync(string topicName, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
     {
         var image = cluster.Image;
-        if (!image.TryGetTopic(topicName, out var topic)) return "there is no such topic";
+        if (!image.TryGetTopic(topicName, out var topic)) return "the topic does not exist";
         var partition = topic.Partitions[cluster.SelfId.Value % topic.Partitions.Length];
         var group = topic.GroupOf(partition.Index);
         try
@@ -32,7 +32,7 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
             var status = leadsHere
                 ? await AppendHereAsync(group, records, cancellationToken)
                 : await CallAsync(partition.Leader, group, records, cancellationToken);
-            return status == ProduceStatus.Ok ? null : $"partition {partition.Index} answers {status}";
+            return status == ProduceStatus.Ok ? null : $"partition {partition.Index} returned {status}";
         }
         catch (PeerCallException e)
         {
@@ -99,11 +99,11 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
             var count = reader.ReadInt32();
             var records = new List<InternalRecord>();
             for (var i = 0; i < count; i++) records.Add(new InternalRecord(reader.ReadInt64(), reader.ReadBytes(flexible: true).ToArray()));
-            return records.Count > 0 && reader.Remaining == 0 ? (group, records) : throw new InvalidDataException("A call to append nothing, or more than it says.");
+            return records.Count > 0 && reader.Remaining == 0 ? (group, records) : throw new InvalidDataException("Malformed append request: no records, or trailing bytes.");
         }
         catch (MalformedMessageException e)
         {
-            throw new InvalidDataException($"A malformed call to append records: {e.Message}", e);
+            throw new InvalidDataException($"Malformed append request: {e.Message}", e);
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
-        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("A malformed call to transfer leadership.");
+        if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("Malformed leadership transfer request.");
         var rows = new List<LeadershipTransfer>(count);
         for (var i = 0; i < count; i++)
         {

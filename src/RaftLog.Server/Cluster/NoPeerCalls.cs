@@ -8,5 +8,5 @@ internal sealed class NoPeerCalls : IPeerCalls
 {
     /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("this broker is alone"));
+        Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("this broker is standalone"));
 }

@@ -49,6 +49,6 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
     private void Add(PeerCallKind kind, Entry entry)
     {
         if (Interlocked.CompareExchange(ref _entries[(byte)kind], entry, null) is not null)
-            throw new InvalidOperationException($"Calls of kind {kind} are answered already.");
+            throw new InvalidOperationException($"A handler for peer calls of kind {kind} is already registered.");
     }
 }

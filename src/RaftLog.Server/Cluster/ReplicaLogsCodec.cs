@@ -118,6 +118,6 @@ internal static class ReplicaLogsCodec
     private static int ReadCount(ref KafkaReader reader, int rowBytesMin)
     {
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
-        return count >= 0 && (long)count * rowBytesMin <= reader.Remaining ? count : throw new InvalidDataException("Malformed bytes about replicas.");
+        return count >= 0 && (long)count * rowBytesMin <= reader.Remaining ? count : throw new InvalidDataException("Malformed DescribeReplicas message: invalid item count.");
     }
 }

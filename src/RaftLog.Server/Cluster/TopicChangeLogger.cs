@@ -65,6 +65,6 @@ internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
         logger,
         topic.Name,
         configs.TopicSettings(image, topic).DropsSegmentsByRetention
-            ? "old records are deleted by retention.ms and retention.bytes, also the latest of a key"
+            ? "old records are deleted by retention.ms and retention.bytes, including the latest record of a key"
             : "every record is kept");
 }

@@ -70,8 +70,8 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     {
         if (result.Survivor is not { } survivor) return;
         var others = survivor.KnownEnd > survivor.End
-            ? $"other replicas that answered had records up to offset {survivor.KnownEnd.Value - 1}"
-            : "no other replica that answered had more";
+            ? $"other replicas that responded had records up to offset {survivor.KnownEnd.Value - 1}"
+            : "no other replica that responded had more records";
         Log.GoesOnFromSurvivor(logger, result.Topic, result.Partition, survivor.Replica.Node.Value, survivor.Epoch.Value, survivor.End.Value, others);
     }
 
@@ -158,6 +158,6 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     private static ElectionResult StillWaiting(ElectionResult result) => result with
     {
         Error = ErrorCode.RequestTimedOut,
-        Message = $"The partition goes on from broker {result.Survivor!.Replica.Node}, which has not begun to lead it yet: its log says why.",
+        Message = $"Broker {result.Survivor!.Replica.Node} was elected but has not become the leader yet. See that broker's log for the reason.",
     };
 }

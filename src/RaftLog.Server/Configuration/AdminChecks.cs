@@ -20,10 +20,10 @@ internal static class AdminChecks
         if (admin.Tls.Certificate is not null) ListenerTlsChecks.AddFileErrors(admin.Tls, Tls, errors);
         else if (ListenerTlsChecks.IsSet(admin.Tls) && errors.IsSound($"{Tls}.certificate")) errors.Add($"{Tls}.certificate", $"is required because {Tls} is set");
 
-        if (admin.Insecure && admin.TokenFile is not null) errors.Add("admin.tokenFile", "has no effect while admin.insecure lets everybody in; leave out one of them");
+        if (admin.Insecure && admin.TokenFile is not null) errors.Add("admin.tokenFile", "has no effect while admin.insecure disables authentication; remove one of them");
         if (admin.Anonymous && errors.IsSound("admin.address") && WantsLogins(admin))
-            errors.Add("admin.anonymous", "has no effect while the endpoint asks for a login; leave out admin.tokenFile, and set admin.insecure: true unless the address is loopback");
+            errors.Add("admin.anonymous", "has no effect while the endpoint requires authentication; remove admin.tokenFile, and set admin.insecure: true unless the address is loopback");
         if (admin.Insecure || admin.Tls.Certificate is not null || BrokerOptionsChecks.IsLoopback(admin.Address) || !errors.IsSound("admin.address") || !errors.IsSound(Tls)) return;
-        errors.Add("admin.address", $"{admin.Address} is not loopback, and without encryption nobody can log in there; set {Tls}, or let everybody in with admin.insecure: true");
+        errors.Add("admin.address", $"{admin.Address} is not loopback, so authentication requires TLS; set {Tls}, or disable authentication with admin.insecure: true");
     }
 }

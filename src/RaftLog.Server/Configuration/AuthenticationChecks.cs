@@ -13,7 +13,7 @@ internal static class AuthenticationChecks
     {
         if (options.Security.Administrator is not { Name: { } name } administrator || !AcceptsPasswords(options)) return null;
         var password = administrator.PasswordFile is { } file ? SecretFile.Read($"{Administrator}.passwordFile", file) : administrator.Password;
-        return string.IsNullOrEmpty(password) ? throw new BrokerStartException($"{Administrator}.passwordFile: {administrator.PasswordFile} holds no password.") : (name, password);
+        return string.IsNullOrEmpty(password) ? throw new BrokerStartException($"{Administrator}.passwordFile: {administrator.PasswordFile} contains no password.") : (name, password);
     }
 
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
@@ -25,15 +25,15 @@ internal static class AuthenticationChecks
             var (listener, isSound) = (options.Listeners[i], errors.IsSound($"listeners.{i}.security") && errors.IsSound($"listeners.{i}.sasl.mechanisms"));
             var isSet = listener.Sasl.SessionLifetime is not null || !listener.Sasl.Mechanisms.SequenceEqual(defaults.Mechanisms);
             if (isSet && isSound && !listener.Security.WantsLogins())
-                errors.Add($"listeners.{i}.sasl", "has no effect, because nobody is asked to log in; set security: saslTls or saslPlaintext");
+                errors.Add($"listeners.{i}.sasl", "has no effect, because the listener does not use SASL; set security: saslTls or saslPlaintext");
         }
 
         for (var i = 0; i < options.Listeners.Count; i++) AddTokenErrors(options.Listeners[i], $"listeners.{i}.sasl", errors);
 
         var (name, password, file) = (options.Security.Administrator.Name, options.Security.Administrator.Password, options.Security.Administrator.PasswordFile);
-        if (password is not null && file is not null) errors.Add($"{Administrator}.passwordFile", $"is one password too many; set it or {Administrator}.password");
+        if (password is not null && file is not null) errors.Add($"{Administrator}.passwordFile", $"conflicts with {Administrator}.password; set only one of them");
         if (name is not null && password is null && file is null) errors.Add($"{Administrator}.passwordFile", $"is required because {Administrator}.name is set");
-        if (name is null && (password ?? file) is not null) errors.Add($"{Administrator}.name", "is required because there is a password");
+        if (name is null && (password ?? file) is not null) errors.Add($"{Administrator}.name", "is required because a password is set");
     }
 
     /// <summary>The admin API also asks for a password when the authorizer denies anonymous clients.</summary>
@@ -57,14 +57,14 @@ internal static class AuthenticationChecks
         ];
         foreach (var (key, isSet, isRequired) in keys)
         {
-            var advice = key == "jwksFile" ? "; set it or jwksUrl, or give an https address as the issuer" : "";
+            var advice = key == "jwksFile" ? "; set it or jwksUrl, or use an https URL as the issuer" : "";
             if (isOffered && isRequired && !isSet) errors.Add($"{path}.oauth.{key}", $"is required because {path}.mechanisms has OAUTHBEARER{advice}");
             if (!isOffered && isSet) errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
         }
 
-        if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.jwksUrl", $"is one source of keys too many; set it or {path}.oauth.jwksFile");
+        if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.jwksUrl", $"conflicts with {path}.oauth.jwksFile; set only one of them");
         if (oauth.KeysUrl is { } url && !KeyUrl.IsSafe(url))
-            errors.Add($"{path}.oauth.jwksUrl", "is no https address; whoever could change the answer on its way could log in as anybody. http is for localhost only, and an address holds no password");
+            errors.Add($"{path}.oauth.jwksUrl", "must be an https URL without credentials (http is allowed only for localhost); an attacker who alters the response could authenticate as any user");
     }
 
     internal static void AddWarnings(BrokerOptions options, List<string> warnings)
@@ -73,12 +73,12 @@ internal static class AuthenticationChecks
         if (!options.Listeners.Exists(static l => l.Security.WantsLogins()))
         {
             // Only a warning: SASL is enabled one listener at a time, and the administrator may be configured first.
-            if (hasAdministrator && !AcceptsPasswords(options)) warnings.Add($"{Administrator} has no effect, because no listener asks clients to log in; set the security of one to saslTls or saslPlaintext");
+            if (hasAdministrator && !AcceptsPasswords(options)) warnings.Add($"{Administrator} has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext");
             return;
         }
 
-        if (!hasAdministrator) warnings.Add($"{Administrator} is not set: only users that the cluster has already can log in");
+        if (!hasAdministrator) warnings.Add($"{Administrator} is not set: only existing users can authenticate");
         if (PeerListener.IsOpen(options) && !options.Cluster.Listener.Tls.IsOn)
-            warnings.Add("the connections between brokers are not encrypted, and users' SCRAM keys cross them: whoever reads them there can log in as these users; set cluster.listener.tls");
+            warnings.Add("the connections between brokers are not encrypted, and carry SCRAM keys: an eavesdropper can authenticate as those users; set cluster.listener.tls");
     }
 }

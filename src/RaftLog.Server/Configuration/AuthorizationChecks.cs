@@ -23,12 +23,12 @@ internal static class AuthorizationChecks
         var superUsers = SuperUsersOf(options.Security).ToList();
         if (superUsers.Count == 0)
         {
-            errors.Add(errors.OriginOf(Authorizer), SuperUsers, $"is required because of {Authorizer}: acl. Without a super user, nobody could ever give the first permission");
+            errors.Add(errors.OriginOf(Authorizer), SuperUsers, $"is required because of {Authorizer}: acl. Without a super user, no client could create the first ACL");
         }
         else if (!superUsers.Contains(ClientIdentity.Anonymous) && !options.Listeners.Exists(Identifies))
         {
             errors.Add(Authorizer,
-                "is acl, and no listener asks clients who they are: no super user could ever get in. Set the security of one to saslTls or saslPlaintext, or its tls.clientAuth");
+                "is acl, but no listener authenticates clients, so no super user could connect. Set a listener's security to saslTls or saslPlaintext, or set its tls.clientAuth");
         }
     }
 
@@ -36,15 +36,15 @@ internal static class AuthorizationChecks
     {
         if (options.Security.Authorizer == AuthorizerKind.None)
         {
-            if (options.Security.SuperUsers.Count > 0) warnings.Add($"{SuperUsers} has no effect, because everybody may do everything; set {Authorizer}");
+            if (options.Security.SuperUsers.Count > 0) warnings.Add($"{SuperUsers} has no effect, because authorization is disabled; set {Authorizer}");
             return;
         }
 
-        if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: permissions are looked up, and nothing is refused");
+        if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: ACL denials are logged but not enforced");
         if (options.Security.AllowEveryoneIfNoAcl)
             warnings.Add($"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one");
         foreach (var listener in options.Listeners.Where(static listener => !Identifies(listener)))
-            warnings.Add($"listener '{listener.Name}' asks clients for no name: they are all {ClientIdentity.Anonymous}, and have the permissions of that name");
+            warnings.Add($"listener '{listener.Name}' does not authenticate clients: they are all {ClientIdentity.Anonymous}, and that principal's ACLs apply");
     }
 
     /// <summary>True if the listener's clients can authenticate as a principal other than <see cref="ClientIdentity.Anonymous"/>.</summary>

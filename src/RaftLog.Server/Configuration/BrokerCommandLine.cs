@@ -14,13 +14,13 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
         Usage: raftlog-broker [--config FILE] [--set key=value]...
 
           --config FILE      read FILE; without it ./broker.yaml when present, otherwise the defaults
-          --set key=value    set one key over the file and the environment, such as
+          --set key=value    set one key, overriding the file and the environment, such as
                              --set listeners.0.port=19092 --set topicDefaults.retention.ms=7d
           --version          print the version
           --help             print this text
 
         Environment: RAFTLOG__LISTENERS__0__PORT=19092 sets listeners.0.port.
-        Exit codes: 0 stopped when asked to, 1 could not start or failed, 2 wrong arguments or configuration.
+        Exit codes: 0 stopped on request, 1 could not start or failed, 2 invalid arguments or configuration.
         All keys: docs/reference/configuration.md
         """;
 

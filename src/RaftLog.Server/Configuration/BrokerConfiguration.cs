@@ -51,7 +51,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
         {
             var problem = e is FileNotFoundException or DirectoryNotFoundException ? "no such file"
-                : Directory.Exists(fileName) ? "is a folder; name the file in it"
+                : Directory.Exists(fileName) ? "is a directory, not a file"
                 : "cannot be read: " + e.Message;
             return Unread(new ConfigError(fileName, "", problem));
         }

@@ -24,9 +24,9 @@ internal static class BrokerKeys
         Admin(),
         new KafkaConfigsKey("topicDefaults", "topic config", o => o.TopicDefaults, r => r.TopicNames, rules,
             "Kafka's topic configs under Kafka's own names, for topics that do not set them. Names that end in `.ms` or `.bytes` also take units."),
-        new KafkaConfigsKey("groups", "config of group coordinators", o => o.Groups, r => r.GroupNames, rules,
+        new KafkaConfigsKey("groups", "group coordinator config", o => o.Groups, r => r.GroupNames, rules,
             "Configs of the group coordinators: Kafka's broker configs `group.*`, `offsets.*` and `offset.metadata.max.bytes`, under Kafka's own names and with the same units. By default a new group waits 3 s for further members in a cluster, and not at all on a standalone broker (`group.initial.rebalance.delay.ms`)."),
-        new KafkaConfigsKey("transactions", "config of transaction coordinators", o => o.Transactions, r => r.TransactionNames, rules,
+        new KafkaConfigsKey("transactions", "transaction coordinator config", o => o.Transactions, r => r.TransactionNames, rules,
             "Configs of the transaction coordinators: Kafka's broker configs such as `transaction.max.timeout.ms` and `transactional.id.expiration.ms`, under Kafka's own names and with the same units."),
         Value("autoCreateTopics", new TrueOrFalse(), o => o.AutoCreateTopics, (o, v) => o.AutoCreateTopics = v,
             "Create a topic when a client first names it. Handy for development; switch it off in production."),
@@ -165,7 +165,7 @@ internal static class BrokerKeys
         Tls<AdminOptions>(o => o.Tls, "The endpoint's certificate, which enables HTTPS. Renewed files are reloaded within seconds."),
         new ValueKey<AdminOptions, string?>("tokenFile", new OptionalText(new Text("a file")), o => o.TokenFile, (o, v) => o.TokenFile = v,
             "A file with a token of at least 16 characters. A client that sends it (`Authorization: Bearer`) can read metrics and health. Authentication is then required, even on loopback. A changed file is reloaded within seconds."),
-        new NotSupportedKey<AdminOptions>("auth", "admin.tls and admin.tokenFile say how to log in"));
+        new NotSupportedKey<AdminOptions>("auth", "configure authentication with admin.tls and admin.tokenFile"));
 
     private static SectionKey<BrokerOptions, NetworkOptions> Network() => new("network", o => o.Network, "Limits on client requests and connections.",
         new ValueKey<NetworkOptions, long>("requestBytesMax", new Size(1 << 10, 1 << 30), o => o.RequestBytesMax, (o, v) => o.RequestBytesMax = (int)v,

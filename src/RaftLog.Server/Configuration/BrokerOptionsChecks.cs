@@ -29,9 +29,9 @@ public static class BrokerOptionsChecks
         {
             if (IsLoopback(listener.Address) || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth == TlsClientAuth.Require)) continue;
             if (!listener.Security.WantsLogins() && options.Security.Authorizer != AuthorizerKind.Acl)
-                warnings.Add($"listener '{listener.Name}' on {listener.Address} has no authentication: whoever reaches it may read, write and delete everything");
+                warnings.Add($"listener '{listener.Name}' on {listener.Address} has no authentication: any client that reaches it can read, write and delete everything");
             else if (!listener.Security.IsEncrypted())
-                warnings.Add($"listener '{listener.Name}' on {listener.Address} does not encrypt: whoever is on the way reads everything");
+                warnings.Add($"listener '{listener.Name}' on {listener.Address} is not encrypted: an eavesdropper can read all traffic");
         }
 
         AuthenticationChecks.AddWarnings(options, warnings);
@@ -39,15 +39,15 @@ public static class BrokerOptionsChecks
 
         if (options.Admin.Anonymous)
         {
-            warnings.Add($"admin.anonymous is set: whoever reaches the admin endpoint on {options.Admin.Address} may read and write records as User:ANONYMOUS");
+            warnings.Add($"admin.anonymous is set: any client that reaches the admin endpoint on {options.Admin.Address} can read and write records as User:ANONYMOUS");
         }
         else if (!IsLoopback(options.Admin.Address) && !AdminChecks.WantsLogins(options.Admin))
         {
-            warnings.Add($"the admin endpoint on {options.Admin.Address} has no authentication: whoever reaches it may read metrics and health");
+            warnings.Add($"the admin endpoint on {options.Admin.Address} has no authentication: any client that reaches it can read metrics and health");
         }
 
         if (!PeerListener.IsAlone(options)) AddClusterWarnings(options, warnings);
-        if (options.Node.IsInMemory) warnings.Add($"node.dataDir is {NodeOptions.InMemoryDataDir}: nothing survives this process");
+        if (options.Node.IsInMemory) warnings.Add($"node.dataDir is {NodeOptions.InMemoryDataDir}: all data is lost when this process exits");
         return warnings;
     }
 
@@ -55,17 +55,17 @@ public static class BrokerOptionsChecks
     {
         if (PeerListener.IsOpen(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
         {
-            warnings.Add($"the peer listener on {PeerListener.AddressOf(options)} asks nobody for a secret: whoever reaches it may pose as a broker; set cluster.secretFile or cluster.listener.tls");
+            warnings.Add($"the peer listener on {PeerListener.AddressOf(options)} does not authenticate brokers: any host that reaches it can impersonate a broker; set cluster.secretFile or cluster.listener.tls");
         }
 
         var seeds = options.Cluster.Seeds.Count;
-        if (seeds % 2 == 0) warnings.Add($"{seeds} seeds survive no more failures than {seeds - 1}: use an odd number");
+        if (seeds % 2 == 0) warnings.Add($"{seeds} seeds tolerate no more failures than {seeds - 1}: use an odd number");
         var isSpread = options.Cluster.Seeds.Exists(s => !IsLoopback(HostAddress.Split(s.Address).Host));
         if (!isSpread) return;
         foreach (var listener in options.Listeners)
         {
             if (IsLoopback(listener.AdvertisedEndpoint(boundPort: 0).Host))
-                warnings.Add($"listener '{listener.Name}' is advertised at loopback, where clients on other machines find nothing; set its address and advertised");
+                warnings.Add($"listener '{listener.Name}' advertises a loopback address, which remote clients cannot reach; set its address and advertised");
         }
     }
 
@@ -165,7 +165,7 @@ public static class BrokerOptionsChecks
             var why = PeerListener.OwnSeed(options) is { } own
                 ? $"seed {own.Id} is reached at {own.Address}, which is not loopback"
                 : "the seeds are on other machines and connect to this broker too";
-            AddAtWritten(errors, "cluster.listener.address", "cluster.seeds", $"is required: {why}; 0.0.0.0 listens everywhere");
+            AddAtWritten(errors, "cluster.listener.address", "cluster.seeds", $"is required: {why}; 0.0.0.0 listens on all interfaces");
             return;
         }
 

@@ -16,6 +16,6 @@ internal static class ClusterSecret
         var secret = Encoding.UTF8.GetBytes(SecretFile.Read("cluster.secretFile", path));
         return secret.Length >= BytesMin
             ? secret
-            : throw new BrokerStartException($"cluster.secretFile: {path} holds {secret.Length} characters; a secret has at least {BytesMin}, such as `openssl rand -hex 32` gives.");
+            : throw new BrokerStartException($"cluster.secretFile: {path} contains {secret.Length} characters; a secret needs at least {BytesMin}. Generate one with `openssl rand -hex 32`.");
     }
 }

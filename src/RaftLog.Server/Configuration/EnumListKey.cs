@@ -11,7 +11,7 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
         if (node.Kind == RawKind.Null) return;
         if (node.Kind == RawKind.Mapping || node.Items.Values.Any(static item => item.Kind != RawKind.Scalar))
         {
-            errors.Add(node.Origin, path, $"expected a list of words: {word.Bounds}");
+            errors.Add(node.Origin, path, $"expected a list of these values: {word.Bounds}");
             return;
         }
 
@@ -44,7 +44,7 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
     private string? ProblemWith(List<T> words)
     {
         if (words.Count == 0) return $"needs at least one of {word.Bounds}";
-        if (words.Distinct().Count() < words.Count) return "names something twice";
+        if (words.Distinct().Count() < words.Count) return "contains a duplicate";
         return words.Select(word.ProblemWith).FirstOrDefault(static problem => problem is not null);
     }
 }

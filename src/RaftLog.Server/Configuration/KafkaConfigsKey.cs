@@ -78,7 +78,7 @@ internal sealed class KafkaConfigsKey(
     {
         if (rules is null) return null;
         if (namesOf(rules).Contains(config)) return rules.ProblemWith(config, value);
-        if (SectionOf(config, rules) is { } other) return $"is no {kind}; it belongs under '{other}'";
+        if (SectionOf(config, rules) is { } other) return $"is not a {kind}; it belongs under '{other}'";
         return $"unknown {kind}" + (Suggestion.For(config, namesOf(rules)) is { } near ? $"; did you mean '{near}'?" : "");
     }
 

@@ -15,7 +15,7 @@ internal static class ListenerTlsChecks
             if (!errors.IsSound(security)) continue;
             if (!listener.Security.IsEncrypted())
             {
-                if (IsSet(listener.Tls)) errors.Add(section, $"has no effect while {security} is {Word(listener.Security)}; set that to tls, or leave this out");
+                if (IsSet(listener.Tls)) errors.Add(section, $"has no effect while {security} is {Word(listener.Security)}; set that to tls, or remove this key");
             }
             else if (listener.Tls.Certificate is null)
             {
@@ -55,7 +55,7 @@ internal static class ListenerTlsChecks
         foreach (var (name, isSet) in keys)
         {
             if (isAsked || !isSet) continue;
-            errors.Add($"{section}.{name}", $"has no effect while {section}.clientAuth is none; set that to request or require, or leave this out");
+            errors.Add($"{section}.{name}", $"has no effect while {section}.clientAuth is none; set that to request or require, or remove this key");
             return false;
         }
 

@@ -68,7 +68,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         {
             var key = meant[Prefix.Length..];
             if (_applied.Contains(VariableNames.Fold(key)) || Find(key)?.Text == value.Text) continue;
-            errors.Add(value.Origin, "", $"is not read; did you mean {meant}? Two underscores stand between the names");
+            errors.Add(value.Origin, "", $"is not recognized; did you mean {meant}? Separate the parts with two underscores");
         }
     }
 
@@ -129,7 +129,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
                 var wordPath = Rest(path, segments, i, isEnvironment);
                 if (i == segments.Length - 2 && int.TryParse(segments[i + 1], NumberStyles.None, CultureInfo.InvariantCulture, out var at))
                     Enter(parent, key.Name, RawKind.List, path, value.Origin).Items[at] = value;
-                else errors.Add(value.Origin, wordPath, $"'{segments[i + 1]}' is not the number of an item, which starts at 0");
+                else errors.Add(value.Origin, wordPath, $"'{segments[i + 1]}' is not a list index (0, 1, ...)");
                 return;
             }
 
@@ -160,7 +160,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     {
         var isNumber = int.TryParse(segments[at], NumberStyles.None, CultureInfo.InvariantCulture, out index);
         var isLast = at == segments.Length - 1;
-        if (!isNumber) errors.Add(origin, path, $"'{segments[at]}' is not the number of an item, which starts at 0");
+        if (!isNumber) errors.Add(origin, path, $"'{segments[at]}' is not a list index (0, 1, ...)");
         else if (isLast) errors.Add(origin, path, "is a section, not a value" + SectionHint(keys));
         return isNumber && !isLast;
     }
@@ -168,7 +168,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     private void Put(RawNode parent, ConfigKey key, bool isLast, string path, RawNode value)
     {
         if (key.Alias is { } alias) parent.Children.Remove(alias); // an override replaces the file's value under either name
-        if (!isLast && key.Shape == KeyShape.Value) errors.Add(value.Origin, path, "is a value; there is nothing below it");
+        if (!isLast && key.Shape == KeyShape.Value) errors.Add(value.Origin, path, "is a value and has no subkeys");
         else if (key.Shape is KeyShape.Section or KeyShape.KafkaConfigs) errors.Add(value.Origin, path, "is a section, not a value" + SectionHint(key.Children));
         else parent.Children[key.Name] = value;
     }

@@ -19,14 +19,14 @@ internal static class PeerChecks
         errors.Add(
             errors.OriginOf(key),
             Secret,
-            $"is required because {reason}, and whoever reaches the peer port could pose as a broker and act as any user; name a file with a secret here, or "
-            + (hasTls ? "take cluster.listener.tls.required: false away" : "set cluster.listener.tls"));
+            $"is required because {reason}, and any host that reaches the peer port could impersonate a broker and act as any user; set it to a file with a shared secret, or "
+            + (hasTls ? "remove cluster.listener.tls.required: false" : "set cluster.listener.tls"));
     }
 
     private static (string Key, string Reason)? ReasonIn(BrokerOptions options)
     {
         var first = options.Listeners.FindIndex(static listener => listener.Security.WantsLogins());
-        if (first >= 0) return ($"listeners.{first}.security", "clients log in");
-        return options.Security.Authorizer == AuthorizerKind.Acl ? (Authorizer, $"clients need permissions ({Authorizer}: acl)") : null;
+        if (first >= 0) return ($"listeners.{first}.security", "a listener uses SASL");
+        return options.Security.Authorizer == AuthorizerKind.Acl ? (Authorizer, $"ACLs are enforced ({Authorizer}: acl)") : null;
     }
 }

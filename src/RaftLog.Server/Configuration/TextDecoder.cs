@@ -50,7 +50,7 @@ internal static class TextDecoder
         }
         catch (DecoderFallbackException)
         {
-            throw new UnreadableTextException(1, 1, $"begins as {encoding.WebName} and does not go on as such; save the file as UTF-8");
+            throw new UnreadableTextException(1, 1, $"has a {encoding.WebName} byte order mark but is not valid {encoding.WebName}; save the file as UTF-8");
         }
     }
 

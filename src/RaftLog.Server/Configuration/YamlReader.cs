@@ -51,7 +51,7 @@ internal sealed class YamlReader
         catch (Exception e) when (e is InvalidOperationException or ArgumentException or IndexOutOfRangeException or OverflowException)
         {
             // For some malformed text, such as a key inside an unclosed '[', the scanner throws an exception without a position.
-            errors.Add(reader.At(reader._parser.Current?.End ?? Mark.Empty), "", "not valid YAML after this place; is a bracket or quote not closed?");
+            errors.Add(reader.At(reader._parser.Current?.End ?? Mark.Empty), "", "not valid YAML after this position; is a bracket or quote not closed?");
         }
 
         return root;
@@ -85,7 +85,7 @@ internal sealed class YamlReader
         }
 
         _parser.Consume<DocumentEnd>();
-        if (_parser.TryConsume<DocumentStart>(out var second)) _errors.Add(At(second.Start), "", "a second document is not read; remove the '---'");
+        if (_parser.TryConsume<DocumentStart>(out var second)) _errors.Add(At(second.Start), "", "multiple YAML documents are not supported; remove the '---'");
     }
 
     private RawNode ReadNode(ConfigOrigin origin, string path, int depth)
@@ -120,7 +120,7 @@ internal sealed class YamlReader
     /// <summary>Expands an alias as a deep copy, so that an override can change the original and the copy independently.</summary>
     private RawNode Copy(RawNode node, ConfigOrigin origin, AnchorAlias alias, int depth)
     {
-        if (depth > DepthMax || ++_copies > CopiesMax) throw new YamlException(alias.Start, alias.End, $"alias '{alias.Value}' stands for too much");
+        if (depth > DepthMax || ++_copies > CopiesMax) throw new YamlException(alias.Start, alias.End, $"alias '{alias.Value}' expands to too many nodes or levels");
         var copy = node.WithoutContent(origin);
         foreach (var (name, child) in node.Children) copy.Children.Add(name, Copy(child, origin, alias, depth + 1));
         foreach (var (index, item) in node.Items) copy.Items.Add(index, Copy(item, origin, alias, depth + 1));
@@ -142,7 +142,7 @@ internal sealed class YamlReader
             var value = ReadNode(at, keyPath, depth);
             if (key is { Value: MergeKey, Style: ScalarStyle.Plain })
             {
-                if (merged is not null) _errors.Add(at, keyPath, "duplicate key; <<: [*one, *other] takes in several sections");
+                if (merged is not null) _errors.Add(at, keyPath, "duplicate key; <<: [*one, *other] merges several sections");
                 merged ??= value;
             }
             else if (mapping.Children.TryGetValue(key.Value, out var first))
@@ -165,7 +165,7 @@ internal sealed class YamlReader
     {
         foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<RawNode>)[merged])
         {
-            if (section.Kind != RawKind.Mapping) _errors.Add(section.Origin, path, $"takes in the keys of a section (<<: *name), and this is {section.Kind.InWords()}");
+            if (section.Kind != RawKind.Mapping) _errors.Add(section.Origin, path, $"can only merge a section (<<: *name), but found {section.Kind.InWords()}");
             foreach (var (name, child) in section.Children) mapping.Children.TryAdd(name, child);
         }
     }

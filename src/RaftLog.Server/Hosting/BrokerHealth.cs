@@ -37,8 +37,8 @@ internal sealed class BrokerHealth : IBrokerHealth
 
             // Not required: partitions work without a controller, and a controller failure would otherwise make every broker unready at once.
             new HealthCheck("controller", !metadata.Leader.IsNone, $"{metadata.Leader}", IsRequired: false),
-            new HealthCheck("cluster", member.IsInUse, member.IsInUse ? "registered and in use" : "not registered, or fenced"),
-            new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened as the metadata say" : "the metadata are not applied yet"),
+            new HealthCheck("cluster", member.IsInUse, member.IsInUse ? "registered and unfenced" : "not registered, or fenced"),
+            new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"),
 
             // Not required: one failed partition must not take the others out of service, or block an orchestrator forever.
             .. Advice(replicaHealth),
@@ -52,7 +52,7 @@ internal sealed class BrokerHealth : IBrokerHealth
         if (State != BrokerState.Ready) return ["this broker is starting or stopping"];
         (BrokerNode Node, ClusterMember Member)? watched;
         lock (_lock) watched = _watched;
-        return watched is { } broker ? new RestartCheck(broker.Node, broker.Member).Reasons() : ["this broker has found no cluster yet"];
+        return watched is { } broker ? new RestartCheck(broker.Node, broker.Member).Reasons() : ["this broker has not joined a cluster yet"];
     }
 
     internal void Watch(BrokerNode node, ClusterMember member)
@@ -66,18 +66,18 @@ internal sealed class BrokerHealth : IBrokerHealth
         var unsound = replicaHealth.Unsound();
         yield return new HealthCheck("storage", unsound.Count == 0, unsound.Count == 0 ? "every replica is usable" : string.Join("; ", unsound), IsRequired: false);
         var leaderless = replicaHealth.Leaderless();
-        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has one" : $"missing for {ReplicaHealthSnapshot.Some(leaderless)}", IsRequired: false);
+        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has a leader" : $"missing for {ReplicaHealthSnapshot.Some(leaderless)}", IsRequired: false);
         var isFull = replicaHealth.IsDiskFull();
-        yield return new HealthCheck("disk", !isFull, isFull ? "full: produces are refused until there is room" : "takes produces", IsRequired: false);
+        yield return new HealthCheck("disk", !isFull, isFull ? "full: produce requests are rejected until space is freed" : "accepts produce requests", IsRequired: false);
     }
 
     private static HealthCheck Clock(BrokerNode node, ClusterMember member)
     {
         if (!node.Host.IsClockTrusted)
-            return new HealthCheck("clock", false, "it jumped, or the machine slept: nothing is deleted by age until it has been steady for 10 minutes, or for a day if it jumped ahead by more than a day", IsRequired: false);
+            return new HealthCheck("clock", false, "the clock jumped, or the machine was suspended: time-based retention is paused until the clock has been steady for 10 minutes, or for a day if it jumped ahead by more than a day", IsRequired: false);
         var difference = member.ClockDifference;
         return difference <= BrokerClocks.DifferenceMax
             ? new HealthCheck("clock", true, "steady", IsRequired: false)
-            : new HealthCheck("clock", false, $"those of two brokers differ by {(long)difference.TotalSeconds} s", IsRequired: false);
+            : new HealthCheck("clock", false, $"clock skew between two brokers is {(long)difference.TotalSeconds} s", IsRequired: false);
     }
 }

@@ -100,7 +100,7 @@ internal sealed class BrokerStorage : IDisposable
         }
         catch (DiskException e) when (e.Failure == DiskFailure.Access)
         {
-            throw new BrokerStartException($"Data directory {location} cannot be made: {e.Message.TrimEnd('.')}. Choose a folder for node.dataDir that the broker's user may write to.", e);
+            throw new BrokerStartException($"Data directory {location} cannot be created: {e.Message.TrimEnd('.')}. Set node.dataDir to a directory that the broker's user can write to.", e);
         }
     }
 

@@ -160,7 +160,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (_node.IsAlone && voters.Exists(id => id != _node.Identity.Node.Value))
         {
             throw new BrokerStartException(
-                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata the brokers {string.Join(", ", voters)} keep, and cluster.seeds names nobody else: start this broker with its cluster's configuration (--config FILE).");
+                $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {string.Join(", ", voters)}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE).");
         }
 
         try
@@ -173,7 +173,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
             var isNewer = _group.Damage is { Kind: CorruptionKind.UnsupportedFormat };
-            var remedy = isNewer ? " A later release of RaftLog has written them: start that one." : _node.IsAlone ? "" : " The other brokers have them still: move the data directory away, and this broker comes back as a new one that they refill.";
+            var remedy = isNewer ? " A newer RaftLog release wrote the metadata: start that release." : _node.IsAlone ? "" : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
             throw new BrokerStartException(
                 $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);
         }

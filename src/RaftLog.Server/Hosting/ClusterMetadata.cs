@@ -162,7 +162,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         {
             var before = Image;
             var answer = await CallControllerAsync(kind, TopicNamesCodec.Encode([name]), CancellationToken.None);
-            if (CreatedTopicsCodec.Decode(answer.Bytes) is not [var result]) throw new MalformedMessageException("One topic was asked for.");
+            if (CreatedTopicsCodec.Decode(answer.Bytes) is not [var result]) throw new MalformedMessageException("Expected exactly one topic in the response.");
             if (result.Error == ErrorCode.None && !before.TryGetTopic(result.TopicId, out _))
             {
                 _news.Created(Image, name, askedBy);

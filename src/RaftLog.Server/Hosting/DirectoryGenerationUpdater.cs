@@ -110,7 +110,7 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
 
     private async ValueTask<ReadOnlyMemory<byte>> RememberAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        if (request.Length < sizeof(long)) throw new PeerCallException("An age has 8 bytes.");
+        if (request.Length < sizeof(long)) throw new PeerCallException("A directory generation must have 8 bytes.");
         var age = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
 
         // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered value.

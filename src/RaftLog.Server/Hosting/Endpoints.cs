@@ -124,7 +124,7 @@ internal sealed class Endpoints : IAsyncDisposable
     /// <summary>Starts serving clients. Call after <see cref="Serve"/>.</summary>
     internal void Open()
     {
-        var connections = _connections ?? throw new InvalidOperationException("Nobody would answer the clients.");
+        var connections = _connections ?? throw new InvalidOperationException("Serve must be called before Open.");
 
         // Open only after the metadata is loaded, because it may override a configured password.
         AdminAccess.Open(connections.Logins!, _apiServices!.Handlers.Authorizer); // both set by Serve

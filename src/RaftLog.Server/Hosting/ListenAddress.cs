@@ -57,15 +57,15 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
         switch (failure.Error)
         {
             case SocketError.AddressAlreadyInUse:
-                return $"port {port} on {ip} is already in use ({section}): stop the program that has it, or choose another with {section}.port";
+                return $"port {port} on {ip} is already in use ({section}): stop the process that uses it, or choose another port with {section}.port";
             case SocketError.AccessDenied:
-                return $"port {port} on {ip} may not be opened by this user ({section}): ports below 1024 take a right; choose another with {section}.port";
+                return $"port {port} on {ip} cannot be bound, permission denied ({section}): ports below 1024 need CAP_NET_BIND_SERVICE; choose another port with {section}.port";
             case SocketError.AddressNotAvailable:
-                return $"{ip} is not an address of this machine ({section}.address): 0.0.0.0 listens on all it has, and 'advertised' is what others are told";
+                return $"{ip} is not an address of this machine ({section}.address): 0.0.0.0 listens on all interfaces, and 'advertised' sets the address to connect to";
             case SocketError.AddressFamilyNotSupported:
-                return $"{ip} cannot be listened on ({section}.address): this machine has no {(ip.AddressFamily == AddressFamily.InterNetworkV6 ? "IPv6" : "IPv4")}";
+                return $"{ip} cannot be bound ({section}.address): this machine has no {(ip.AddressFamily == AddressFamily.InterNetworkV6 ? "IPv6" : "IPv4")}";
             default:
-                return $"port {port} on {ip} cannot be listened on ({section}): {failure.InnerException?.Message}";
+                return $"port {port} on {ip} cannot be bound ({section}): {failure.InnerException?.Message}";
         }
     }
 }

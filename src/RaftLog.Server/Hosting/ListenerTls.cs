@@ -116,11 +116,11 @@ internal sealed class ListenerTls : IClientTls, IDisposable
 
     private ProtocolViolation? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
     {
-        if (certificate is null) return _isCertificateRequired ? new("It shows no certificate", $", and {_section}.clientAuth is require.") : null;
-        if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("Its certificate is refused", $": {problem}");
+        if (certificate is null) return _isCertificateRequired ? new("The client sent no certificate", $", and {_section}.clientAuth is require.") : null;
+        if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("The client certificate was rejected", $": {problem}");
         if (certificate is not X509Certificate2 full || FieldOf(full) is not { Length: > 0 } field)
-            return new("Its certificate lacks the field that names its principal", $"; {_section}.principalFrom chooses that field.");
-        return NameOf(full) is null ? new($"No rule in {_section}.principalRules fits", $" {field}.") : null;
+            return new("The client certificate lacks the field that names its principal", $"; {_section}.principalFrom chooses that field.");
+        return NameOf(full) is null ? new($"No rule in {_section}.principalRules matches", $" {field}.") : null;
     }
 
     private string? FieldOf(X509Certificate2 certificate) =>

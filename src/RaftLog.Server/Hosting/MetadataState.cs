@@ -47,7 +47,7 @@ internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
     {
         if (entry.Kind is EntryKind.NoOp or EntryKind.Configuration or EntryKind.Gap) return;
         if (entry.Kind != EntryKind.Command)
-            throw new InvalidDataException($"Entry {entry.Index} of the metadata has the kind {entry.Kind}, which does not belong there.");
+            throw new InvalidDataException($"Metadata log entry {entry.Index} has the unexpected kind {entry.Kind}.");
         machine.Replay(MetadataRecordCodec.Read(payload.ToArray()));
         _uncommitted.Enqueue((entry.LastIndex, machine.Image));
     }

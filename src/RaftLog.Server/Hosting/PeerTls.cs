@@ -50,7 +50,7 @@ internal sealed class PeerTls : IDisposable
             ClientCertificateRequired = true,
             CertificateChainPolicy = authorities.Policy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                ProblemWith("a broker that connects", authorities, certificate, chain, errors) is null,
+                ProblemWith("a connecting broker", authorities, certificate, chain, errors) is null,
         };
     }
 

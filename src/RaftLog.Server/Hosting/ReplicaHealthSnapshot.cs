@@ -49,19 +49,19 @@ internal sealed class ReplicaHealthSnapshot(BrokerNode node, ClusterMember membe
     /// </summary>
     internal IReadOnlyList<string> Unsound() =>
     [
-        .. Clause("damaged", Names(ReplicaProblem.Damaged)),
-        .. Clause("in use, though some records cannot be read", Names(ReplicaProblem.Decayed)),
+        .. Clause("corrupt", Names(ReplicaProblem.Damaged)),
+        .. Clause("online with corrupt records", Names(ReplicaProblem.Decayed)),
         .. Clause("stopped by a failure", Names(ReplicaProblem.Failed)),
         .. Clause("stalled by too many open files (EMFILE) or a lack of kernel memory", OutOfFiles()),
         .. Clause("cannot be opened", [.. member.Unopened.Select(static each => $"{each.Name} ({each.Reason})")]),
-        .. Clause("may lack records until a leader has filled them again", Names(ReplicaProblem.Refilling)),
+        .. Clause("recovering, may lack records until resynchronized by a leader", Names(ReplicaProblem.Refilling)),
     ];
 
     /// <summary>Partitions that are offline because they have no leader.</summary>
     internal IReadOnlyList<string> Leaderless() =>
         [.. Names(ReplicaProblem.Leaderless), .. member.Unopened.Where(each => ReportedLeaderOf(each.Group).IsNone).Select(static each => $"{each.Name}")];
 
-    /// <summary>Partitions led here that reject acks=all because they are under min ISR.</summary>
+    /// <summary>Partitions led by this broker that reject acks=all because they are under min ISR.</summary>
     internal IReadOnlyList<string> UnderMinInSync() => Names(ReplicaProblem.UnderMinInSync);
 
     /// <summary>True when this broker, or any of its partitions, rejects produces because the disk is full.</summary>

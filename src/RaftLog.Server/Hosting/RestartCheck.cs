@@ -57,13 +57,13 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     private IEnumerable<string> Metadata()
     {
         var status = member.Metadata.Status;
-        if (status.Leader.IsNone) yield return "the cluster's metadata have no leader";
-        if (status.ChangesVoters) yield return "the voters on the cluster's metadata are being changed";
+        if (status.Leader.IsNone) yield return "the metadata quorum has no leader";
+        if (status.ChangesVoters) yield return "the metadata voters are being changed";
         var voters = status.Configuration.Voters;
         var healthy = voters.Where(voter => IsThere(voter) && !(status.IsSuspect && voter.Node == member.Metadata.SelfId)).ToList();
         if (!Survives(new RaftConfiguration { Voters = voters }, healthy, voters.Count, voters.Count, inSyncMin: 1))
-            yield return string.Create(CultureInfo.InvariantCulture, $"the cluster's metadata: {healthy.Count} of {voters.Count} voters are there");
-        if (AwaitedVoters(voters) is { IsEmpty: false } awaited) yield return $"brokers that are to vote on the cluster's metadata, and do not yet: {string.Join(", ", awaited)}";
+            yield return string.Create(CultureInfo.InvariantCulture, $"the metadata quorum: {healthy.Count} of {voters.Count} voters are available");
+        if (AwaitedVoters(voters) is { IsEmpty: false } awaited) yield return $"brokers awaiting promotion to metadata voter: {string.Join(", ", awaited)}";
     }
 
     /// <summary>
@@ -105,7 +105,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         var healthy = voters.Where(voter => IsThere(voter) && (voter.IsWitness ? !isWitnessUnhealthy : inSync.Contains(voter.Node))).ToList();
         if (Survives(new RaftConfiguration { Voters = voters }, healthy, votersMax, copiesMax, inSyncMin)) return null;
         var witnesses = healthy.Count(static voter => voter.IsWitness);
-        var state = isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsThere(voter)) ? "not in sync" : "away";
+        var state = isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsThere(voter)) ? "not in sync" : "offline";
         var witness = witnesses < votersMax - copiesMax ? $", and its witness is {state}" : "";
         return string.Create(CultureInfo.InvariantCulture, $"{name}: {healthy.Count - witnesses} of {copiesMax} replicas are in sync{witness}");
     }

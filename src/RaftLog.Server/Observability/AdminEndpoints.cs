@@ -15,8 +15,8 @@ public static class AdminEndpoints
           /metrics          Prometheus metrics
           /healthz          200 while the process is alive
           /readyz           200 while clients can be served; ?verbose lists the checks
-          /startupz         200 once the start is over
-          /restartz         200 while this broker, or another one, may be restarted; otherwise why not
+          /startupz         200 once startup is complete
+          /restartz         200 while it is safe to restart one broker; otherwise 503 with the reasons
 
         """;
 

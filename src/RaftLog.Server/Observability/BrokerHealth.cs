@@ -12,7 +12,7 @@ public interface IBrokerHealth
     /// <summary>
     /// Returns this broker's reasons against restarting the next broker now, as human-readable clauses. Empty if a restart is safe. Thread-safe.
     /// </summary>
-    IReadOnlyList<string> ReasonsAgainstRestart() => ["it is not known here"];
+    IReadOnlyList<string> ReasonsAgainstRestart() => ["restart safety is unknown"];
 }
 
 /// <summary>A broker's lifecycle state.</summary>

@@ -21,7 +21,7 @@ public sealed class TopicMetrics
     internal TopicMetrics(MetricFactory factory)
     {
         _received = factory.CreateCounter("raftlog_topic_received_bytes_total", "Bytes of record batches appended for producers, as sent (compressed).", "topic");
-        _sent = factory.CreateCounter("raftlog_topic_sent_bytes_total", "Bytes of record batches handed to consumers, as stored (compressed).", "topic");
+        _sent = factory.CreateCounter("raftlog_topic_sent_bytes_total", "Bytes of record batches sent to consumers, as stored (compressed).", "topic");
         _recordsIn = factory.CreateCounter("raftlog_topic_records_in_total", "Records appended for producers.", "topic");
     }
 

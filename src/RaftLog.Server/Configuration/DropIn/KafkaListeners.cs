@@ -25,7 +25,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         if (errors.IsSound(""))
         {
             foreach (var stray in advertised.Where(a => !bound.Exists(b => b.Name == a.Name)))
-                errors.Add(stray.Origin, "", $"{stray.Name} is none of the listeners in {said?.Origin.Text}");
+                errors.Add(stray.Origin, "", $"{stray.Name} is not one of the listeners in {said?.Origin.Text}");
         }
 
         var byUse = bound.ToLookup(listener => ofControllers.Contains(listener.Name, StringComparer.OrdinalIgnoreCase));
@@ -52,7 +52,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         var (protocol, origin) = ProtocolOf(listener);
         if (SecurityOf(protocol) is not { } security)
         {
-            errors.Add(origin, "", $"the protocol of {listener.Name} is none of PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL; say which in KAFKA_LISTENER_SECURITY_PROTOCOL_MAP");
+            errors.Add(origin, "", $"the protocol of {listener.Name} must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; set it in KAFKA_LISTENER_SECURITY_PROTOCOL_MAP");
             return;
         }
 
@@ -98,7 +98,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
     {
         if (listener.Host.Length == 0) return Everywhere;
         if (HostAddress.TryParseIp(listener.Host, out _)) return listener.Host.Trim('[', ']');
-        warnings.Add($"{listener.Origin.Text}: {listener.Name} listens on {Everywhere}, because '{listener.Host}' is a name; write an IP address to listen on that alone");
+        warnings.Add($"{listener.Origin.Text}: {listener.Name} listens on {Everywhere}, because '{listener.Host}' is a host name; use an IP address to bind one interface");
         return Everywhere;
     }
 

@@ -34,7 +34,7 @@ internal static class KafkaProtections
             var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Fold(listener.Name)}.").Append("");
             if (Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config)) is not { } found) continue;
             if (found.Applies?.Invoke(options, variable) ?? true)
-                errors.Add(variable.Origin, "", $"is a protection that this broker cannot take from the variable; remove it: {found.Advice}");
+                errors.Add(variable.Origin, "", $"is a security setting or limit that this broker cannot apply; remove it: {found.Advice}");
         }
     }
 

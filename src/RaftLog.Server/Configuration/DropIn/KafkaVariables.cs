@@ -68,7 +68,7 @@ internal sealed class KafkaVariables
     {
         if (options.Cluster.Seeds.Count == 0 && _errors.IsSound("cluster.seeds")) JudgeLoneliness(options);
         if (_listeners.ProtectedPeers is { } origin && !PeerListener.IsAlone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
-            _errors.Add(origin, "", "protects the controller's listener; between these brokers, cluster.listener.tls or cluster.secretFile does that: set one");
+            _errors.Add(origin, "", "secures the controller listener; RaftLog needs cluster.listener.tls or cluster.secretFile for that: set one");
         KafkaProtections.AddErrors(_environment, options, _errors);
         if (_environment.Left.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Left)}");
         return _warnings;
@@ -112,7 +112,7 @@ internal sealed class KafkaVariables
     {
         if (_environment.Take(BrokerConfigs.LogDirs, BrokerConfigs.LogDir) is not { } variable) return;
         if (variable.Items() is [var folder]) _overrides.Apply("node.dataDir", folder, variable.Origin);
-        else _errors.Add(variable.Origin, "node.dataDir", "a broker keeps its data in one folder; name one");
+        else _errors.Add(variable.Origin, "node.dataDir", "multiple log directories are not supported; set exactly one");
     }
 
     /// <summary>
@@ -133,7 +133,7 @@ internal sealed class KafkaVariables
     {
         if (_environment.Take("process.roles") is not { } roles) return;
         if (roles.Items().Order(StringComparer.OrdinalIgnoreCase).SequenceEqual(["broker", "controller"], StringComparer.OrdinalIgnoreCase)) return;
-        _errors.Add(roles.Origin, "", $"is '{roles.Value}', and every RaftLog node is both; write broker,controller, leave out nodes that are only controllers, and name brokers in {Voters}");
+        _errors.Add(roles.Origin, "", $"is '{roles.Value}', but every RaftLog node has both roles; set broker,controller, remove controller-only nodes, and list brokers in {Voters}");
     }
 
     /// <summary>Enables ACLs for any authorizer class, so that a broker meant to enforce authorization never allows all clients.</summary>
@@ -149,13 +149,13 @@ internal sealed class KafkaVariables
     private void JudgeLoneliness(BrokerOptions options)
     {
         if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } meeting) return;
-        var problem = $"brokers find each other by {Voters} only, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
+        var problem = $"brokers discover each other only through {Voters}, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
         var factors = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
             .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal)).ToList();
 
         // A three-broker setup may omit the replication factor, since Kafka defaults to 3. A broker id above 1 reveals such a setup.
         if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(meeting.Origin, "", problem);
         else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(meeting.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
-        else _warnings.Add($"{meeting.Origin.Text}: this broker is alone; {problem}");
+        else _warnings.Add($"{meeting.Origin.Text}: this broker is standalone; {problem}");
     }
 }

@@ -38,7 +38,7 @@ internal sealed class KafkaVolumes(string root = "")
         {
             var isInVolume = mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal));
             return mounts.Contains(ImageVolume) && !isInVolume && !configuration.Options.Node.IsInMemory
-                ? Warned($"the data are in {dataDir}, which is in no volume, and go with the container; leave KAFKA_LOG_DIRS or {Key} out to keep them in the volume at {ImageVolume}")
+                ? Warned($"the data in {dataDir} is not on a volume, and is deleted with the container; unset KAFKA_LOG_DIRS or {Key} to store it in the volume at {ImageVolume}")
                 : configuration;
         }
 
@@ -47,10 +47,10 @@ internal sealed class KafkaVolumes(string root = "")
         {
             return Refused(HasDataOfKafka(folder)
                 ? Foreign(folder)
-                : $"a volume is mounted at {mount}, and the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to keep them in that volume, or take it away");
+                : $"a volume is mounted at {mount}, but the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to use that volume, or remove the mount");
         }
 
-        return Warned($"the volume at {mount} is not used: the data are in {dataDir}, and outlive the container only if a volume with a name is mounted at {ImageVolume}");
+        return Warned($"the volume at {mount} is not used: the data is in {dataDir}, and outlives the container only if a named volume is mounted at {ImageVolume}");
 
         BrokerConfiguration Warned(string warning) => configuration with { Warnings = [.. configuration.Warnings, warning] };
 
@@ -58,8 +58,8 @@ internal sealed class KafkaVolumes(string root = "")
     }
 
     private static string Foreign(string folder) =>
-        $"{folder} holds data of Apache Kafka, which this broker cannot read and leaves alone; mount a new volume at {ImageVolume} in its place, "
-        + "without KAFKA_LOG_DIRS, and bring the records over from a running Kafka with 'raftlog topic copy'";
+        $"{folder} contains Apache Kafka data, which this broker cannot read and does not modify; mount a new volume at {ImageVolume} in its place, "
+        + "without KAFKA_LOG_DIRS, and copy the records from a running Kafka with 'raftlog topic copy'";
 
     /// <summary>
     /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files must be absent.

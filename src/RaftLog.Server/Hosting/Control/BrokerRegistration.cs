@@ -143,8 +143,8 @@ internal sealed class BrokerRegistration(
 
     private BrokerStartException Refused(MetadataResult result) => new(
         result.Error == ErrorCode.DuplicateBrokerRegistration
-            ? $"Broker {self.Node} is live elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
-            : $"The cluster refused this broker: {result.Message ?? result.Error.ToString()}");
+            ? $"Broker {self.Node} is already running elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
+            : $"The controller rejected this broker's registration: {result.Message ?? result.Error.ToString()}");
 }
 
 /// <summary>Timing of broker sessions with the controller.</summary>

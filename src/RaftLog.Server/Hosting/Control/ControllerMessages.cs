@@ -28,7 +28,7 @@ internal sealed record RegistrationRequest(Guid Incarnation, BrokerImage Broker)
         var incarnation = reader.ReadUuid();
         return MetadataRecordCodec.Read(bytes[UuidBytes..]) is [RegisterBrokerRecord record]
             ? new RegistrationRequest(incarnation, record.Broker)
-            : throw new MalformedMessageException("A registration is one record.");
+            : throw new MalformedMessageException("A registration must contain exactly one RegisterBrokerRecord.");
     }
 }
 
@@ -235,7 +235,7 @@ internal static class MessageCount
     internal static int Read(ref KafkaReader reader, int itemBytesMin)
     {
         var stated = reader.ReadUnsignedVarint();
-        if (stated == 0 || stated - 1 > (uint)(reader.Remaining / itemBytesMin)) throw new MalformedMessageException($"A list of {stated} - 1 items does not fit.");
+        if (stated == 0 || stated - 1 > (uint)(reader.Remaining / itemBytesMin)) throw new MalformedMessageException($"Invalid list length {stated - 1L} with {reader.Remaining} bytes remaining.");
         return (int)stated - 1;
     }
 }

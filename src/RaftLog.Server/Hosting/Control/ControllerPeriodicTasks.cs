@@ -55,7 +55,7 @@ internal sealed class ControllerPeriodicTasks(
         {
             if (sessions.DueFence(broker) is not { } isFenced) continue;
             await decider.DecideAsync(m => m.DecideFenceBroker(broker.Id, isFenced), cancellationToken);
-            Log.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it is not heard" : "in use");
+            Log.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it missed heartbeats" : "unfenced");
         }
 
         if (image.FormatLevel == 0) return;
@@ -88,9 +88,9 @@ internal sealed class ControllerPeriodicTasks(
     private static string Describe(RaftConfigurationChange change)
     {
         var parts = new List<string>();
-        if (change.Remove.Count > 0) parts.Add($"{string.Join(", ", change.Remove)} out");
-        if (change.AddLearners.Count > 0) parts.Add($"{string.Join(", ", change.AddLearners.Select(m => m.Node))} to learn");
-        if (change.AddVoters.Count > 0) parts.Add($"{string.Join(", ", change.AddVoters.Select(m => m.Node))} to vote");
+        if (change.Remove.Count > 0) parts.Add($"removing {string.Join(", ", change.Remove)}");
+        if (change.AddLearners.Count > 0) parts.Add($"{string.Join(", ", change.AddLearners.Select(m => m.Node))} joining as learner");
+        if (change.AddVoters.Count > 0) parts.Add($"{string.Join(", ", change.AddVoters.Select(m => m.Node))} promoted to voter");
         return string.Join("; ", parts);
     }
 

@@ -44,7 +44,7 @@ internal sealed class ControllerRpcHandler(
         });
         dispatcher.RegisterController(PeerCallKind.CreateInternalTopic, async (_, request, token) =>
         {
-            if (TopicNamesCodec.Decode(request) is not [var name]) throw new MalformedMessageException("One topic at a time.");
+            if (TopicNamesCodec.Decode(request) is not [var name]) throw new MalformedMessageException("Expected exactly one topic in the request.");
             return CreatedTopicsCodec.Encode([await decider.DecideAsync(m => m.DecideCreateInternalTopic(name, NewTopicId(), SeedsOf(m)), token)]);
         });
         dispatcher.RegisterController(PeerCallKind.ConfirmTopicDeletions, async (from, request, token) =>
@@ -96,7 +96,7 @@ internal sealed class ControllerRpcHandler(
         if (sessions is not null && !sessions.MayRegister(broker.Id, incarnation))
         {
             return ResultCodec.Encode(new MetadataResult(
-                ErrorCode.DuplicateBrokerRegistration, $"Another process is live as broker {broker.Id}; it was heard within the last second."));
+                ErrorCode.DuplicateBrokerRegistration, $"Another process is registered as broker {broker.Id} and contacted the controller within the last second."));
         }
 
         var before = state.Committed.FormatLevel;
@@ -124,7 +124,7 @@ internal sealed class ControllerRpcHandler(
         if (sessions.DueFence(broker!) is { } isFenced)
         {
             await decider.DecideAsync(m => m.DecideFenceBroker(from.Node, isFenced), cancellationToken);
-            Log.FenceChanged(logger, from.Node.Value, isFenced ? "fenced: it is stopping" : "in use");
+            Log.FenceChanged(logger, from.Node.Value, isFenced ? "fenced: it is stopping" : "unfenced");
             return new[] { (byte)(isFenced ? BrokerHeartbeatStatus.Fenced : BrokerHeartbeatStatus.Active) };
         }
 

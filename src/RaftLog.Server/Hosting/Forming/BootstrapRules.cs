@@ -59,7 +59,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         if (!first.Formation!.IsSameAs(formation) && !first.Formation.CompetesWith(formation))
         {
             return $"seed {first.Node} belongs to cluster {first.Formation.ClusterId} and seed {other.Node} to cluster {formation.ClusterId}."
-                + " Correct cluster.seeds, or empty the data directory of the one that is in the wrong cluster.";
+                + " Correct cluster.seeds, or empty the data directory of the seed that is in the wrong cluster.";
         }
 
         if (wantedId is not null && wantedId != formation.ClusterId)
@@ -75,8 +75,8 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         // Every voter persisted the formation before it was completed, so a voter's directory without it is an old copy.
         return own is null && complete.IsVoter(self, selfUuid)
             ? new BootstrapStep.Refuse(
-                $"this broker helped to form cluster {complete.ClusterId}, and its data directory does not know of it: it is an old copy, which must not vote."
-                + " Restore the directory as it was last, or empty it: the broker then comes back as a new one.")
+                $"this broker helped to form cluster {complete.ClusterId}, but its data directory has no record of that: the directory is an old copy, which must not vote."
+                + " Restore the latest state of the directory, or empty it: the broker then rejoins as a new broker.")
             : new BootstrapStep.Keep(complete);
     }
 
@@ -87,7 +87,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         {
             if (voter.Node == self) continue;
             if (!others.TryGetValue(voter.Node, out var other)) missing.Add($"{voter.Node}");
-            else if (other.Formation?.CompetesWith(own) ?? other.NodeUuid == voter.NodeUuid) missing.Add($"{voter.Node} (has not kept it yet)");
+            else if (other.Formation?.CompetesWith(own) ?? other.NodeUuid == voter.NodeUuid) missing.Add($"{voter.Node} (has not persisted it yet)");
 
             // A seed that has since been wiped can never persist the formation or vote, so do not wait for it.
         }
@@ -102,7 +102,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         if (!seen.Voters.Select(static v => v.Node.Value).Order().SequenceEqual(seeds.Select(static s => s.Value).Order()))
         {
             return new BootstrapStep.Refuse(
-                $"seed {where} forms a cluster of the seeds {string.Join(", ", seen.Voters.Select(static v => v.Node.Value).Order())}, and this broker's"
+                $"seed {where} is forming a cluster with seeds {string.Join(", ", seen.Voters.Select(static v => v.Node.Value).Order())}, and this broker's"
                 + $" cluster.seeds are {string.Join(", ", seeds.Select(static s => s.Value).Order())}. They must be the same on all seeds.");
         }
 
@@ -115,7 +115,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
     {
         if (seeds.Any(seed => seed != self && !others.ContainsKey(seed))) return new BootstrapStep.Wait($"forming a cluster needs all seeds; {Reached(others)}");
         var lowest = seeds.MinBy(static s => s.Value);
-        if (lowest != self) return new BootstrapStep.Wait($"seed {lowest} begins");
+        if (lowest != self) return new BootstrapStep.Wait($"seed {lowest} has not started the bootstrap yet");
         var voters = seeds.OrderBy(static s => s.Value).Select(seed => new FormationVoter(seed, seed == self ? selfUuid : others[seed].NodeUuid));
         return new BootstrapStep.Keep(new Formation(wantedId ?? newId(), [.. voters], IsComplete: false));
     }
@@ -123,6 +123,6 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
     private string Reached(IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
         var missing = seeds.Where(seed => seed != self && !others.ContainsKey(seed)).ToList();
-        return missing.Count == 0 ? "all seeds are reached" : $"not reached: {string.Join(", ", missing)}";
+        return missing.Count == 0 ? "all seeds are reachable" : $"unreachable: {string.Join(", ", missing)}";
     }
 }

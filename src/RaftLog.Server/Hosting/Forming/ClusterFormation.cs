@@ -112,11 +112,11 @@ internal sealed class ClusterFormation
         try
         {
             var answer = SeedDescription.Decode(await _calls.CallAsync(seed, (byte)PeerCallKind.DescribeSeed, default, either.Token));
-            return answer.Node == seed ? (seed, answer, "") : (seed, null, $"node {answer.Node} answers there");
+            return answer.Node == seed ? (seed, answer, "") : (seed, null, $"that address belongs to node {answer.Node}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (seed, null, $"no answer within {AnswerMax.TotalSeconds} s");
+            return (seed, null, $"timed out after {AnswerMax.TotalSeconds} s");
         }
         catch (Exception e) when (e is PeerCallException or MalformedMessageException)
         {

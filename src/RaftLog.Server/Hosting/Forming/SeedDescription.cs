@@ -51,7 +51,7 @@ internal sealed record SeedDescription(NodeId Node, Guid NodeUuid, Formation? Fo
         var clusterId = reader.ReadString(flexible: true);
         var isComplete = reader.ReadBoolean();
         var count = (int)reader.ReadUnsignedVarint() - 1;
-        if (count is < 1 or > VotersMax || clusterId.Length == 0) throw new MalformedMessageException($"A cluster of {count} voters cannot have been formed.");
+        if (count is < 1 or > VotersMax || clusterId.Length == 0) throw new MalformedMessageException($"Invalid seed description: the cluster id is empty, or the voter count {count} is not between 1 and {VotersMax}.");
         var voters = ImmutableArray.CreateBuilder<FormationVoter>(count);
         for (var i = 0; i < count; i++) voters.Add(new FormationVoter(new NodeId(reader.ReadInt32()), reader.ReadUuid()));
         return new SeedDescription(node, uuid, new Formation(clusterId, voters.MoveToImmutable(), isComplete));

@@ -24,9 +24,9 @@ internal sealed class ConsumerGroupSeries
         _partitionsMax = perPartition ? GroupMetrics.LagsShownMax : 0;
         _set = new SeriesSet(factory);
         _members = _set.Add("kafka_consumergroup_members", "Members of the group.", Group);
-        _offset = _set.Add("kafka_consumergroup_current_offset", "What the group has committed; -1 for nothing.", Group, "topic", "partition");
-        _offsetSum = _set.Add("kafka_consumergroup_current_offset_sum", "Sum of what the group has committed in the topic.", Group, "topic");
-        _lag = _set.Add("kafka_consumergroup_lag", "Records behind what the group has committed; -1 when it has committed nothing.", Group, "topic", "partition");
+        _offset = _set.Add("kafka_consumergroup_current_offset", "The group's committed offset; -1 if there is none.", Group, "topic", "partition");
+        _offsetSum = _set.Add("kafka_consumergroup_current_offset_sum", "Sum of the group's committed offsets in the topic.", Group, "topic");
+        _lag = _set.Add("kafka_consumergroup_lag", "Consumer lag in records; -1 if the group has no committed offset.", Group, "topic", "partition");
         _lagSum = _set.Add("kafka_consumergroup_lag_sum", "Sum of the group's lags in the topic.", Group, "topic");
     }
 

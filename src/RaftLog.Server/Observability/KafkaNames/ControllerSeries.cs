@@ -31,13 +31,13 @@ internal sealed class ControllerSeries
         string[] ofPartition = ["topic", "partition"];
         _perPartition = perPartition;
         _set = new SeriesSet(factory);
-        _brokers = factory.CreateGauge("kafka_brokers", "Brokers that clients are told of.", new GaugeConfiguration { SuppressInitialValue = true });
-        _brokerInfo = _set.Add("kafka_broker_info", "Always 1; the labels tell where clients find a broker.", "id", "address");
-        _partitions = _set.Add("kafka_topic_partitions", "Partitions that the topic has.", "topic");
-        _leader = _set.Add("kafka_topic_partition_leader", "Node id of the leader; missing while nobody leads.", ofPartition);
-        _replicas = _set.Add("kafka_topic_partition_replicas", "Replicas that the partition has.", ofPartition);
-        _inSync = _set.Add("kafka_topic_partition_in_sync_replica", "Replicas that keep up with the leader.", ofPartition);
-        _isPreferred = _set.Add("kafka_topic_partition_leader_is_preferred", "1 while the first of the replicas leads.", ofPartition);
+        _brokers = factory.CreateGauge("kafka_brokers", "Brokers advertised to clients.", new GaugeConfiguration { SuppressInitialValue = true });
+        _brokerInfo = _set.Add("kafka_broker_info", "Always 1; the labels give a broker's advertised address.", "id", "address");
+        _partitions = _set.Add("kafka_topic_partitions", "Number of partitions of the topic.", "topic");
+        _leader = _set.Add("kafka_topic_partition_leader", "Node id of the leader; absent while the partition has no leader.", ofPartition);
+        _replicas = _set.Add("kafka_topic_partition_replicas", "Number of replicas of the partition.", ofPartition);
+        _inSync = _set.Add("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas (ISR).", ofPartition);
+        _isPreferred = _set.Add("kafka_topic_partition_leader_is_preferred", "1 while the preferred replica is the leader.", ofPartition);
         _isUnderReplicated = _set.Add("kafka_topic_partition_under_replicated_partition", "1 while some replica is not in sync.", ofPartition);
 
         _isActive = factory.CreateGauge(Jmx + "activecontrollercount", "1 on the controller, 0 elsewhere.");
@@ -45,8 +45,8 @@ internal sealed class ControllerSeries
         _fencedBrokers = factory.CreateGauge(Jmx + "fencedbrokercount", "Brokers that are fenced; 0 on all but the controller.");
         _allTopics = factory.CreateGauge(Jmx + "globaltopiccount", "Topics of the cluster; 0 on all but the controller.");
         _allPartitions = factory.CreateGauge(Jmx + "globalpartitioncount", "Partitions of the cluster; 0 on all but the controller.");
-        _offline = factory.CreateGauge(Jmx + "offlinepartitionscount", "Partitions that nobody leads; 0 on all but the controller.");
-        _imbalance = factory.CreateGauge(Jmx + "preferredreplicaimbalancecount", "Partitions that their first replica does not lead; 0 on all but the controller.");
+        _offline = factory.CreateGauge(Jmx + "offlinepartitionscount", "Partitions without a leader; 0 on all but the controller.");
+        _imbalance = factory.CreateGauge(Jmx + "preferredreplicaimbalancecount", "Partitions not led by their preferred replica; 0 on all but the controller.");
     }
 
     internal void Show(in ClusterSample cluster, ILayoutSource? source)

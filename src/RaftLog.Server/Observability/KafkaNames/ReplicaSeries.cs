@@ -17,21 +17,21 @@ internal sealed class ReplicaSeries
     internal ReplicaSeries(MetricFactory factory, bool perPartition)
     {
         _set = new SeriesSet(factory);
-        _moving = factory.CreateGauge(Jmx + "reassigningpartitions", "Partitions led here that are being moved.");
+        _moving = factory.CreateGauge(Jmx + "reassigningpartitions", "Partitions led by this broker with a reassignment in progress.");
         _counts =
         [
             (factory.CreateGauge(Jmx + "partitioncount", "Replicas on this broker."), static _ => true),
-            (factory.CreateGauge(Jmx + "leadercount", "Partitions led here."), Leads),
-            (factory.CreateGauge(Jmx + "offlinereplicacount", "Replicas here whose disk or log failed."), static p => p.Role == ReplicaRole.Failed),
-            (factory.CreateGauge(Jmx + "underreplicatedpartitions", "Partitions led here of which some replica is not in sync."), IsUnderReplicated),
-            (factory.CreateGauge(Jmx + "underminisrpartitioncount", "Partitions led here with fewer replicas in sync than min.insync.replicas."), IsUnderMin),
-            (factory.CreateGauge(Jmx + "atminisrpartitioncount", "Partitions led here with just min.insync.replicas in sync."), IsAtMin),
+            (factory.CreateGauge(Jmx + "leadercount", "Partitions led by this broker."), Leads),
+            (factory.CreateGauge(Jmx + "offlinereplicacount", "Replicas on this broker whose disk or log failed."), static p => p.Role == ReplicaRole.Failed),
+            (factory.CreateGauge(Jmx + "underreplicatedpartitions", "Under-replicated partitions led by this broker."), IsUnderReplicated),
+            (factory.CreateGauge(Jmx + "underminisrpartitioncount", "Partitions led by this broker with fewer replicas in sync than min.insync.replicas."), IsUnderMin),
+            (factory.CreateGauge(Jmx + "atminisrpartitioncount", "Partitions led by this broker with exactly min.insync.replicas in sync."), IsAtMin),
         ];
         if (!perPartition) return;
 
         _ofLeaders =
         [
-            (Add("kafka_topic_partition_current_offset", "Where the partition ends for consumers."), static p => p.HighWatermark),
+            (Add("kafka_topic_partition_current_offset", "High watermark of the partition."), static p => p.HighWatermark),
             (Add("kafka_topic_partition_oldest_offset", "First offset that can be read."), static p => p.LogStartOffset),
         ];
         _ofReplicas =
@@ -44,7 +44,7 @@ internal sealed class ReplicaSeries
             (Add("kafka_cluster_partition_insyncreplicascount", "Replicas in sync; 0 on followers."), static p => Leads(p) ? p.InSyncReplicas : 0),
             (Add("kafka_cluster_partition_underreplicated", "1 on the leader while some replica is not in sync."), static p => Flag(IsUnderReplicated(p))),
             (Add("kafka_cluster_partition_underminisr", "1 on the leader while fewer than min.insync.replicas are in sync."), static p => Flag(IsUnderMin(p))),
-            (Add("kafka_cluster_partition_atminisr", "1 on the leader while just min.insync.replicas are in sync."), static p => Flag(IsAtMin(p))),
+            (Add("kafka_cluster_partition_atminisr", "1 on the leader while exactly min.insync.replicas are in sync."), static p => Flag(IsAtMin(p))),
         ];
     }
 

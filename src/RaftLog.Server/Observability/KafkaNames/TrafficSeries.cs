@@ -15,9 +15,9 @@ internal sealed class TrafficSeries(MetricFactory factory, TopicMetrics topics, 
 
     private readonly (Counter Counter, Func<TrafficSample, double> ValueOf)[] _counters =
     [
-        (factory.CreateCounter(Jmx + "messagesin_total", "Records appended for producers; without a topic, for all.", "topic"), static t => t.RecordsIn),
-        (factory.CreateCounter(Jmx + "bytesin_total", "Bytes appended for producers; without a topic, for all.", "topic"), static t => t.BytesIn),
-        (factory.CreateCounter(Jmx + "bytesout_total", "Bytes handed to consumers; without a topic, for all.", "topic"), static t => t.BytesOut),
+        (factory.CreateCounter(Jmx + "messagesin_total", "Records appended for producers; the series without a topic is the total.", "topic"), static t => t.RecordsIn),
+        (factory.CreateCounter(Jmx + "bytesin_total", "Bytes appended for producers; the series without a topic is the total.", "topic"), static t => t.BytesIn),
+        (factory.CreateCounter(Jmx + "bytesout_total", "Bytes sent to consumers; the series without a topic is the total.", "topic"), static t => t.BytesOut),
     ];
 
     private readonly Gauge _connections = factory.CreateGauge(
