@@ -1,13 +1,13 @@
 # Three brokers on one machine, with the image of docs/operating/installing.md:
 #   docker compose -f docs/deploy/compose.yaml up --wait
-# Clients on the machine begin at localhost:19092, 29092 or 39092, and those in this project's containers at raftlog-1:9092.
-# The console is at http://localhost:9641. Nothing here asks for a login, so ports are published on loopback only.
+# Clients on the host bootstrap from localhost:19092, 29092 or 39092, and those in this project's containers from raftlog-1:9092.
+# The console is at http://localhost:9641. Authentication is off, so ports are published on loopback only.
 name: raftlog
 
 x-broker: &broker
   image: raftlog:0.2.0
   restart: unless-stopped
-  # A broker hands over what it leads and drains, which takes at most 15 s.
+  # A broker transfers its leaderships and drains, which takes at most 15 s.
   stop_grace_period: 20s
   healthcheck:
     test: [CMD, curl, -sf, "http://localhost:9644/readyz"]

@@ -1,4 +1,4 @@
-# Three brokers on Kubernetes 1.28 or later. Push the image of docs/operating/installing.md to your registry, and make the secret that the brokers share:
+# Three brokers on Kubernetes 1.28 or later. Push the image of docs/operating/installing.md to your registry, and create the secret that the brokers share:
 #   kubectl create secret generic raftlog --from-literal=cluster.secret="$(openssl rand -hex 32)"
 
 apiVersion: v1
@@ -17,28 +17,28 @@ data:
         - { id: 1, address: raftlog-1.raftlog-brokers:9093 }
         - { id: 2, address: raftlog-2.raftlog-brokers:9093 }
     listeners:
-      # Clients in other namespaces need the whole name: raftlog-{node.id}.raftlog-brokers.NAMESPACE.svc.cluster.local
+      # Clients in other namespaces need the fully qualified name: raftlog-{node.id}.raftlog-brokers.NAMESPACE.svc.cluster.local
       - { name: external, address: 0.0.0.0, port: 9092, advertised: "raftlog-{node.id}.raftlog-brokers:9092" }
-    # The kubelet's probes come from outside of the pod. Everybody in the cluster can read metrics and health then.
+    # The kubelet's probes come from outside of the pod. Any pod can then read metrics and health.
     admin: { address: 0.0.0.0, port: 9644, insecure: true }
     topicDefaults: { default.replication.factor: 3, min.insync.replicas: 2 }
     autoCreateTopics: false
 ---
-# A name for each broker.
+# A DNS name for each broker.
 apiVersion: v1
 kind: Service
 metadata:
   name: raftlog-brokers
 spec:
   clusterIP: None
-  # A broker is ready once it has found the others. They must have names before that.
+  # A broker is ready once it has found the others. Their DNS names must resolve before that.
   publishNotReadyAddresses: true
   selector: { app: raftlog }
   ports:
     - { name: kafka, port: 9092 }
     - { name: brokers, port: 9093 }
 ---
-# Where clients begin: bootstrap.servers=raftlog:9092 leads to any broker that is ready.
+# The bootstrap service: bootstrap.servers=raftlog:9092 leads to any broker that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -48,7 +48,7 @@ spec:
   ports:
     - { name: kafka, port: 9092 }
 ---
-# Nodes are emptied one after the other: two of three brokers have to be there.
+# Nodes are drained one at a time: two of three brokers must be available.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -73,11 +73,11 @@ spec:
     metadata:
       labels: { app: raftlog }
     spec:
-      # Up to 300 s for preStop, and 15 s after SIGTERM, in which the broker hands over what it leads and drains.
-      # To end the whole cluster: kubectl scale statefulset raftlog --replicas=0. If its pods wait for each other then, end that by
-      # kubectl delete pod -l app=raftlog --grace-period=30, which costs no record.
+      # Up to 300 s for preStop, and 15 s after SIGTERM, in which the broker transfers its leaderships and drains.
+      # To stop the whole cluster: kubectl scale statefulset raftlog --replicas=0. If its pods then wait for each other, run
+      # kubectl delete pod -l app=raftlog --grace-period=30, which loses no records.
       terminationGracePeriodSeconds: 330
-      # Variables like RAFTLOG_PORT, which Kubernetes makes of the services' names, are none of the broker's.
+      # Service link variables such as RAFTLOG_PORT are not broker configuration.
       enableServiceLinks: false
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       # Two brokers on one machine would be lost together.
@@ -100,20 +100,20 @@ spec:
             - { name: kafka, containerPort: 9092 }
             - { name: brokers, containerPort: 9093 }
             - { name: admin, containerPort: 9644 }
-          # The endpoint opens after the logs were recovered. A broker that waits for the others answers, and is left alone.
+          # The endpoint opens after the logs were recovered. A broker that waits for the others passes this probe, and is not restarted.
           startupProbe:
             httpGet: { path: /healthz, port: admin }
             periodSeconds: 5
             failureThreshold: 360
           livenessProbe:
             httpGet: { path: /healthz, port: admin }
-            # A broker that hangs has 30 s to end, preStop included.
+            # A broker that hangs has 30 s to exit, preStop included.
             terminationGracePeriodSeconds: 30
-          # An update goes on with the next broker when this one serves clients.
+          # A rolling update proceeds to the next broker when this one serves clients.
           readinessProbe:
             httpGet: { path: /readyz, port: admin }
             periodSeconds: 5
-          # An update or an emptied node waits until the other brokers can do without this one, for at most 300 s.
+          # A rolling update or node drain waits until this broker is safe to stop, for at most 300 s.
           lifecycle:
             preStop:
               exec:

@@ -7,23 +7,23 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: Broker {{ $labels.instance }} does not answer.
-          description: Start it, or read the end of its log. Restart no other broker meanwhile.
+          summary: Broker {{ $labels.instance }} is unreachable.
+          description: Start it, or read the end of its log. Do not restart other brokers meanwhile.
 
       - alert: RaftLogClusterDown
         expr: max by (job) (up{job=~"raftlog.*"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No broker of {{ $labels.job }} answers, so its other alerts are silent.
-          description: Start the brokers, or read the ends of their logs. If they run, check the way from Prometheus to their admin endpoints.
+          summary: No broker of {{ $labels.job }} is reachable, so its other alerts cannot fire.
+          description: Start the brokers, or read the ends of their logs. If they are running, check the network path from Prometheus to their admin endpoints.
 
       - alert: RaftLogNoController
         expr: sum by (job) (raftlog_cluster_active_controller) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Cluster {{ $labels.job }} has no controller, so topics cannot be made or changed.
+          summary: Cluster {{ $labels.job }} has no controller, so topics cannot be created or changed.
           description: Bring back a majority of the seeds, and check that they reach each other.
 
       - alert: RaftLogPartitionsWithoutLeader
@@ -39,16 +39,16 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Some partitions of {{ $labels.job }} refuse produces with acks=all, because too few replicas are in sync.
-          description: Bring back the broker that is away, or find the one that lags in raftlog_raft_follower_lag_entries.
+          summary: Some partitions of {{ $labels.job }} reject produce requests with acks=all, because their ISR is below min.insync.replicas.
+          description: Bring back the broker that is down, or find the one that lags in raftlog_raft_follower_lag_entries.
 
       - alert: RaftLogDiskFull
         expr: raftlog_disk_full == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: Broker {{ $labels.instance }} refuses produces, because its disk is full.
-          description: Enlarge the filesystem or shorten the retention of the largest topics. The broker goes on by itself.
+          summary: Broker {{ $labels.instance }} rejects produce requests, because its disk is full.
+          description: Enlarge the filesystem or shorten the retention of the largest topics. The broker resumes automatically.
 
   - name: raftlog-replicas
     rules:
@@ -57,23 +57,23 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The controller of {{ $labels.job }} does not hear from a broker.
-          description: If that broker runs, check the network to its cluster.listener. If it is gone permanently, move its replicas and unregister it.
+          summary: The controller of {{ $labels.job }} has fenced a broker that stopped or missed heartbeats.
+          description: If that broker is running, check the network to its cluster.listener. If it is gone permanently, reassign its replicas and unregister it.
 
       - alert: RaftLogPartitionsUnderReplicated
         expr: sum by (job) (raftlog_partitions_under_replicated) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: Some partitions of {{ $labels.job }} have fewer copies than they should.
-          description: /restartz says which replicas are missing. Restart no broker until it answers 200.
+          summary: Some partitions of {{ $labels.job }} are under-replicated.
+          description: /restartz lists the affected partitions. Do not restart a broker until it returns 200.
 
       - alert: RaftLogReplicasFailed
         expr: raftlog_partitions_failed + raftlog_partitions_damaged > 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: Replicas on {{ $labels.instance }} have failed or are damaged.
+          summary: Replicas on {{ $labels.instance }} have failed or are corrupt.
           description: /readyz?verbose names them, and the log says why. Check the disk, and follow docs/operating/corruption.md.
 
       - alert: RaftLogElectionStorm
@@ -92,22 +92,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Less than 15 % of the disk of {{ $labels.instance }} is free.
-          description: Enlarge the filesystem, shorten retention or move partitions. raftlog_topic_size_bytes shows what takes the room.
+          description: Enlarge the filesystem, shorten retention or reassign partitions. raftlog_topic_size_bytes shows which topics use the space.
 
       - alert: RaftLogDiskSlow
         expr: histogram_quantile(0.99, rate(raftlog_storage_fsync_duration_seconds_bucket[5m])) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: One sync in a hundred takes more than 250 ms on {{ $labels.instance }}, and producers wait for it.
-          description: Check the disk, its limit of operations and who else uses it.
+          summary: The p99 fsync latency exceeds 250 ms on {{ $labels.instance }}, and producers wait for it.
+          description: Check the disk, its IOPS limit and other workloads on it.
 
       - alert: RaftLogFilesRunningOut
         expr: process_open_fds / process_max_fds > 0.8 and on (job, instance) raftlog_build_info
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: Broker {{ $labels.instance }} has more than 80 % of the files open that it may.
+          summary: Broker {{ $labels.instance }} uses more than 80 % of its file descriptor limit.
           description: Raise LimitNOFILE. raftlog_file_descriptors shows whether segments or connections use them.
 
       - alert: RaftLogClocksDiffer
@@ -115,8 +115,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The clocks of the brokers of {{ $labels.job }} differ by more than a minute, and retention goes by them.
-          description: Check the time service of each machine.
+          summary: Clock skew between the brokers of {{ $labels.job }} exceeds a minute, which affects retention.
+          description: Check NTP on each machine.
 
       - alert: RaftLogCertificateExpires
         expr: raftlog_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -124,7 +124,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The certificate in {{ $labels.section }} of {{ $labels.instance }} expires within 14 days.
-          description: Replace its files. The broker takes them up without a restart.
+          description: Replace its files. The broker reloads them without a restart.
 
   - name: raftlog-consumers
     rules:
@@ -136,7 +136,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Group {{ $labels.group }} is more than 10,000 records behind, and its lag grows.
-          description: If one partition lags, look at its member and at the record it is on. If all do, add members.
+          description: If one partition lags, check its consumer and the record being processed. If all lag, add consumers.
 
       - alert: RaftLogTransactionHangs
         expr: raftlog_transaction_oldest_age_seconds > 20 * 60
@@ -144,7 +144,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A transaction that {{ $labels.instance }} coordinates has been open for 20 minutes, and consumers with read_committed wait for it.
-          description: Find and end it as docs/concepts/transactions.md says.
+          description: To find and abort it, see docs/concepts/transactions.md.
 
       - alert: RaftLogPartitionHeldBack
         expr: >-
@@ -153,5 +153,5 @@ groups:
         for: 20m
         labels: { severity: warning }
         annotations:
-          summary: Consumers with read_committed have stood at one transaction in {{ $labels.topic }}/{{ $labels.partition }} for 20 minutes.
-          description: Its coordinator may not know of it. raftlog txn list --topic {{ $labels.topic }} says whose it is, and whether it hangs.
+          summary: The last stable offset of {{ $labels.topic }}/{{ $labels.partition }} has been stuck for 20 minutes, which blocks read_committed consumers.
+          description: An open transaction may be unknown to its coordinator. raftlog txn list --topic {{ $labels.topic }} shows its producer, and whether it is hanging.
