@@ -64,7 +64,7 @@ public sealed class BrokerProcessTests : IDisposable
 
         Assert.Equal(1, broker.ExitCode);
         Assert.Equal(
-            $"raftlog-broker: cannot start: port {port} on 127.0.0.1 is already in use (listeners.0): stop the program that has it, or choose another with listeners.0.port\n",
+            $"raftlog-broker: cannot start: port {port} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port\n",
             stderr);
     }
 

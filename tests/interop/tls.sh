@@ -44,7 +44,7 @@ block sh 1 >certificates.sh
 check "certificates are made" bash -e certificates.sh
 if start_broker; then
   check "kcat produces and consumes over TLS with its certificate" says_hello
-  check "kcat is refused without a certificate" is_refused "It shows no certificate" -X security.protocol=ssl -X ssl.ca.location=ca.crt
+  check "kcat is refused without a certificate" is_refused "The client sent no certificate" -X security.protocol=ssl -X ssl.ca.location=ca.crt
   check "kcat is refused without TLS" is_refused "set the client's security.protocol to SSL" -X security.protocol=plaintext
 else
   failed=$((failed + 1))

@@ -26,7 +26,7 @@ issuer=$(cat "$work/address") || exit 1
 "$broker" --set node.dataDir="$work/data" --set listeners.0.port=0 --set admin.port=0 --set listeners.0.security=saslTls \
   --set listeners.0.address=127.0.0.1 --set listeners.0.tls.certificate="$work/ca.crt" --set listeners.0.tls.key="$work/broker.key" \
   --set listeners.0.sasl.mechanisms=OAUTHBEARER --set listeners.0.sasl.oauth.issuer=https://issuer.test \
-  --set listeners.0.sasl.oauth.audience=raftlog --set listeners.0.sasl.oauth.keysUrl="$issuer/keys" >"$work/out" 2>"$work/err" &
+  --set listeners.0.sasl.oauth.audience=raftlog --set listeners.0.sasl.oauth.jwksUrl="$issuer/keys" >"$work/out" 2>"$work/err" &
 pid=$!
 if ! await_broker "$pid" "$work/out" "$work/err"; then
   echo "0 passed, 1 failed, 0 skipped"

@@ -70,7 +70,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
             WholeMax);
         verdict.Check("Kafka's tool has the surviving replica lead", isElected, output.ReplaceLineEndings(" "));
         var told = Enumerable.Range(0, 3).SelectMany(i => File.ReadLines(cluster.LogOf(i))).Count(static line =>
-            line.Contains($"from offset {Records} on may be missing; no other replica that answered had more", StringComparison.Ordinal));
+            line.Contains($"starting at offset {Records} may be lost; no other replica that responded had more records", StringComparison.Ordinal));
         verdict.Check("the controller says first which offsets may be missing", told == 1, $"{told} lines");
     }
 

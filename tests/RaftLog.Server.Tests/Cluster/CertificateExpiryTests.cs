@@ -35,7 +35,7 @@ public sealed class CertificateExpiryTests : IDisposable
         for (var i = 0; i < 3; i++) _time.Advance(Day);
         Assert.Equal(
             Enumerable.Range(0, 3).Select(static day =>
-                $"tls: The certificate CN=one of cluster.listener.tls expires in {29 - day} days. Renew it before: other brokers refuse this one from then on"),
+                $"tls: The certificate CN=one of cluster.listener.tls expires in {29 - day} days. Renew it: other brokers will reject it once it expires"),
             Lines);
 
         for (var i = 0; i < 28; i++) _time.Advance(Day);
@@ -80,7 +80,7 @@ public sealed class CertificateExpiryTests : IDisposable
         _time.Advance(TimeSpan.FromHours(1));
 
         Assert.Equal([("cluster.listener.tls", 49), ("cluster.listener.tls", 399)], _shown);
-        Assert.True(_log.Says("use the certificate CN=one from now on"));
+        Assert.True(_log.Says("new connections use CN=one"));
     }
 
     private PeerTls Open(PeerTlsOptions files)

@@ -38,7 +38,7 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.IsType<AuthenticationException>(accepting);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Refused the certificate of a broker that connects: CN=intruder is not believed: ", line, StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: CN=intruder is not believed: ", line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Refused the certificate of localhost:1: CN=intruder is not believed: ", line, StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of localhost:1: CN=intruder is not believed: ", line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class PeerTlsTests : IDisposable
             acceptor.ForAccepting());
 
         Assert.IsType<AuthenticationException>(accepting);
-        Assert.StartsWith("tls: Refused the certificate of a broker that connects: it shows none", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: it shows none", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -99,8 +99,8 @@ public sealed class PeerTlsTests : IDisposable
         _folder.Write("one", next);
 
         Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
-        Assert.True(_log.Says("cannot be used; those from before stay in force"));
-        Assert.True(_log.Says("Connections to other brokers use the certificate CN=one from now on"));
+        Assert.True(_log.Says("the previous certificates remain in use"));
+        Assert.True(_log.Says("for other brokers: new connections use CN=one"));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class BootstrapRulesTests
     public void Without_all_seeds_nothing_begins()
     {
         var wait = Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(Empty(2))));
-        Assert.Contains("not reached: 3", wait.Missing, StringComparison.Ordinal);
+        Assert.Contains("unreachable: 3", wait.Missing, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class BootstrapRulesTests
         var keep = Assert.IsType<BootstrapStep.Keep>(Rules(1).Decide(own: null, Seen(Empty(2), Empty(3))));
         Assert.False(keep.Formation.IsComplete);
         Assert.Equal([1, 2, 3], keep.Formation.Voters.Select(v => v.Node.Value));
-        Assert.Equal("seed 1 begins", Assert.IsType<BootstrapStep.Wait>(Rules(3).Decide(own: null, Seen(Empty(1), Empty(2)))).Missing);
+        Assert.Equal("seed 1 has not started the bootstrap yet", Assert.IsType<BootstrapStep.Wait>(Rules(3).Decide(own: null, Seen(Empty(1), Empty(2)))).Missing);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class BootstrapRulesTests
         Refused("belongs to cluster c-1", Rules(3).Decide(own: null, Seen(new(new(1), Uuid(1), one), new(new(2), Uuid(2), other))));
         Refused("took part in forming cluster c-1", Rules(3).Decide(one with { IsComplete = false }, Seen(new SeedDescription(new(2), Uuid(2), other))));
         Refused("cluster.id is c-9", Rules(3, wantedId: "c-9").Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), other))));
-        Refused("it is an old copy", Rules(3).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), one))));
+        Refused("the directory is an old copy", Rules(3).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), one))));
         var two = new Formation("c-3", [new(new(1), Uuid(1)), new(new(3), Uuid(3))], IsComplete: false);
         Refused("must be the same on all seeds", Rules(3).Decide(own: null, Seen(new SeedDescription(new(1), Uuid(1), two))));
     }

@@ -29,12 +29,12 @@ public sealed class ClusterFormationTests
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var starts = new[] { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("forming a cluster needs all seeds; not reached: 3 [3 (127.0.0.1:19003: connection refused)]"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"));
         Assert.All(starts, s => Assert.False(s.IsCompleted));
 
         await giveUp.CancelAsync();
         foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
-        Assert.False(cluster.Log.Says("Keeping cluster"));
+        Assert.False(cluster.Log.Says("Persisted the bootstrap state"));
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class ClusterFormationTests
     {
         await using var cluster = new TestCluster(seeds: 3);
         var first = cluster.StartAllAsync(1, 2);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("not reached: 3"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
 
         await cluster.StartAsync(3);
         await first;
@@ -72,7 +72,7 @@ public sealed class ClusterFormationTests
         foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
 
         var first = cluster.StartAsync(1);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reached"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
         Assert.False(first.IsCompleted);
         await cluster.StartAsync(2);
 
@@ -96,9 +96,9 @@ public sealed class ClusterFormationTests
         Assert.NotEqual(before, after);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
             b.Member.Metadata.Status.Configuration is { IsJoint: false } c && c.IsVoter(new(new(3), after)) && !c.IsMember(new(new(3), before))));
-        Assert.True(cluster.Log.Says("members change: 3 out"));
-        Assert.True(cluster.Log.Says("members change: 3 to learn"));
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("members change: 3 to vote")); // said once it is done, which others see first
+        Assert.True(cluster.Log.Says("metadata quorum: removing 3"));
+        Assert.True(cluster.Log.Says("metadata quorum: 3 joining as learner"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("metadata quorum: 3 promoted to voter")); // said once it is done, which others see first
     }
 
     [Fact]
@@ -113,14 +113,14 @@ public sealed class ClusterFormationTests
 
         // With the third away they wait for it; with it there they are strangers in its cluster, which has no majority.
         var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("not reached: 3"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
         starts.Add(cluster.StartAsync(3, giveUp));
-        await TestCluster.EventuallyAsync(() => cluster.Log.Lines.Count(l => l.Contains("No controller is reached", StringComparison.Ordinal)) >= 3);
+        await TestCluster.EventuallyAsync(() => cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3);
 
         Assert.All(starts, s => Assert.False(s.IsCompleted));
         await giveUp.CancelAsync();
         foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
-        Assert.All(cluster.Log.Lines.Where(l => l.Contains("Keeping cluster", StringComparison.Ordinal)), l => Assert.Contains(id, l, StringComparison.Ordinal));
+        Assert.All(cluster.Log.Lines.Where(l => l.Contains("Persisted the bootstrap state", StringComparison.Ordinal)), l => Assert.Contains(id, l, StringComparison.Ordinal));
         Assert.Single(cluster.Log.Lines, l => l.Contains("Formed cluster", StringComparison.Ordinal));
     }
 
@@ -137,7 +137,7 @@ public sealed class ClusterFormationTests
 
         // It is complete in its own cluster, whose members it does not find here.
         var start = cluster.StartAsync(3, giveUp);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reached"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
 
         Assert.False(start.IsCompleted);
         Assert.DoesNotContain(cluster.Brokers, b => b.Member.Metadata.ClusterId == other[1].Member.Metadata.ClusterId);
@@ -165,7 +165,7 @@ public sealed class ClusterFormationTests
 
         var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear()));
 
-        Assert.Contains("belongs to a cluster whose metadata the brokers 1, 2, 3 keep, and cluster.seeds names nobody else", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

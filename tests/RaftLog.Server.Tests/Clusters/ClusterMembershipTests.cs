@@ -183,7 +183,7 @@ public sealed class ClusterMembershipTests
         // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its own.
         var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
 
-        Assert.Contains("Broker 3 is live elsewhere", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Broker 3 is already running elsewhere", refusal.Message, StringComparison.Ordinal);
         Assert.False(cluster.Image(1).Brokers[3].IsFenced);
     }
 

@@ -211,7 +211,7 @@ public sealed class ControlTests
     {
         using var log = new RecordedLog();
         var clocks = new BrokerClocks(_time, Timeout, log.CreateLogger("test"));
-        int Said() => log.Lines.Count(line => line.Contains("The clocks of brokers 2 and 3 differ by 80 s", StringComparison.Ordinal));
+        int Said() => log.Lines.Count(line => line.Contains("the clocks of brokers 2 and 3 differ by 80 s", StringComparison.Ordinal));
 
         Beat(seconds: 20, ahead: 40, behind: -40);
         Assert.Equal((1, TimeSpan.FromSeconds(80)), (Said(), clocks.Difference));

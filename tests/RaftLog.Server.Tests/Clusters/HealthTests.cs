@@ -135,7 +135,7 @@ public sealed class HealthTests
 
         Assert.Equal([ErrorCode.CorruptMessage, ErrorCode.None, ErrorCode.None], errors);
         Assert.Equal(4, broker.Node.Host.Partitions.Single().Status.HighWatermark.Value);
-        Assert.Contains("[!] storage: in use, though some records cannot be read: orders-0\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
+        Assert.Contains("[!] storage: online with corrupt records: orders-0\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
         Assert.Equal(("1", "0"), (await GaugeAsync(broker, "raftlog_partitions_damaged"), await GaugeAsync(broker, "raftlog_partitions_failed")));
     }
 
@@ -146,7 +146,7 @@ public sealed class HealthTests
         await using var broker = await StartAsync(disk);
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
-        Assert.Contains("[+] disk: takes produces\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
+        Assert.Contains("[+] disk: accepts produce requests\n", (await GetAsync(broker, "/readyz?verbose")).Text, StringComparison.Ordinal);
 
         disk.CapacityBytes = disk.UsedBytes + 1;
         await TestCluster.EventuallyAsync(() => !broker.Node.Host.AcceptsProduces);
@@ -166,13 +166,13 @@ public sealed class HealthTests
         await using var cluster = new TestCluster(3) { ClockAhead = static id => TimeSpan.FromMinutes(id == 3 ? 5 : 0) };
         await cluster.StartAllAsync(1, 2, 3);
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("The clocks of brokers 3 and "));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("the clocks of brokers 3 and "));
 
         // A controller knows only the clocks that it has heard of late.
         await TestCluster.EventuallyAsync(async () =>
         {
             var controller = cluster[await cluster.ControllerAsync()];
-            return (await GetAsync(controller, "/readyz?verbose")).Text.Contains("[!] clock: those of two brokers differ by ", StringComparison.Ordinal)
+            return (await GetAsync(controller, "/readyz?verbose")).Text.Contains("[!] clock: clock skew between two brokers is ", StringComparison.Ordinal)
                 && double.Parse(await GaugeAsync(controller, "raftlog_clock_difference_seconds"), CultureInfo.InvariantCulture) is >= 290 and <= 310;
         });
     }
@@ -191,7 +191,7 @@ public sealed class HealthTests
         {
             (HttpStatusCode Status, string Text) answer = default;
             await TestCluster.EventuallyAsync(async () =>
-                (answer = await GetAsync(cluster[id], "/restartz")).Text.Contains("the cluster's metadata: 2 of 3 voters are there\n", StringComparison.Ordinal));
+                (answer = await GetAsync(cluster[id], "/restartz")).Text.Contains("the metadata quorum: 2 of 3 voters are available\n", StringComparison.Ordinal));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.Status);
             Assert.StartsWith("not now\n", answer.Text, StringComparison.Ordinal);
         }

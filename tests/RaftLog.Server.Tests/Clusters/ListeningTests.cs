@@ -55,13 +55,13 @@ public sealed class ListeningTests
 
         using var client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
         await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
-        Assert.True(log.Says($"Another program has port {port} on ::1, so listeners.0 listens on 127.0.0.1 only."), string.Join('\n', log.Lines));
+        Assert.True(log.Says($"Port {port} on ::1 is in use by another process, so listeners.0 listens on 127.0.0.1 only."), string.Join('\n', log.Lines));
     }
 
     [Theory]
-    [InlineData("localhost", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the program that has it, or choose another with listeners.0.port")]
-    [InlineData("127.0.0.1", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the program that has it, or choose another with listeners.0.port")]
-    [InlineData("203.0.113.9", "203.0.113.9 is not an address of this machine (listeners.0.address): 0.0.0.0 listens on all it has, and 'advertised' is what others are told")]
+    [InlineData("localhost", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port")]
+    [InlineData("127.0.0.1", "port {0} on 127.0.0.1 is already in use (listeners.0): stop the process that uses it, or choose another port with listeners.0.port")]
+    [InlineData("203.0.113.9", "203.0.113.9 is not an address of this machine (listeners.0.address): 0.0.0.0 listens on all interfaces, and 'advertised' sets the address to connect to")]
     public async Task An_address_that_cannot_be_had_is_one_message_and_nothing_in_the_log(string address, string message)
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);

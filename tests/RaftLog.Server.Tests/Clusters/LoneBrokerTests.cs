@@ -157,7 +157,7 @@ public sealed class LoneBrokerTests
         var metrics = await http.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
 
         Assert.True(ready.IsSuccessStatusCode);
-        Assert.Contains("[!] storage: damaged: orders-0", await ready.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
+        Assert.Contains("[!] storage: corrupt: orders-0", await ready.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Assert.Contains("\nraftlog_partitions_failed 1\n", metrics, StringComparison.Ordinal);
 
         // The group of the cluster's metadata.

@@ -54,7 +54,7 @@ public sealed class RollbackTests
             await cluster.StartAsync(3);
             await TestCluster.EventuallyAsync(() => !cluster[3].Node.Host.TryGet(moved, out _) && cluster[3].Node.Host.ListLeftovers().Count == 0);
             Assert.True(cluster[3].Node.Host.TryGet(new TopicPartition("__consumer_offsets", 1), out _));
-            Assert.Equal(1, cluster.Log.Lines.Count(l => l.Contains("__consumer_offsets-0 was moved away", StringComparison.Ordinal)));
+            Assert.Equal(1, cluster.Log.Lines.Count(l => l.Contains("__consumer_offsets-0 was reassigned", StringComparison.Ordinal)));
             await cluster.KillAsync(3);
         }
     }

@@ -52,10 +52,10 @@ public sealed class TopicLifeTests
 
         string[] wanted =
         [
-            "Created topic orders (partitions: 2, replicas: 1), asked for by client 'deployer' at 127.0.0.1:",
-            "Topic orders has grown from 2 to 3 partitions (replicas: 1), asked for by client 'deployer' at 127.0.0.1:",
-            "Created topic on-demand (partitions: 1, replicas: 1), asked for by client 'deployer' at 127.0.0.1:",
-            "Deleted topic orders (partitions: 3, replicas: 1), asked for by client 'deployer' at 127.0.0.1:",
+            "Created topic orders (partitions: 2, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+            "Topic orders has grown from 2 to 3 partitions (replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+            "Created topic on-demand (partitions: 1, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
+            "Deleted topic orders (partitions: 3, replicas: 1), requested by client 'deployer' at 127.0.0.1:",
         ];
         Assert.All(wanted, text => Assert.Single(cluster.Log.Lines, line => line.Contains(text, StringComparison.Ordinal)));
     }
@@ -76,7 +76,7 @@ public sealed class TopicLifeTests
         Assert.Contains("every record is kept", Assert.Single(Warnings("latest")), StringComparison.Ordinal);
         Assert.Contains("old records are deleted by retention.ms", Assert.Single(Warnings("plain")), StringComparison.Ordinal);
 
-        IEnumerable<string> Warnings(string topic) => cluster.Log.Lines.Where(l => l.Contains($"Topic {topic} asks for compaction", StringComparison.Ordinal));
+        IEnumerable<string> Warnings(string topic) => cluster.Log.Lines.Where(l => l.Contains($"Compaction of topic {topic} (", StringComparison.Ordinal));
 
         async Task AlterAsync(string topic, string name, string value)
         {

@@ -25,7 +25,7 @@ public sealed class UncleanElectionTests
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
 
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
-        Assert.True(cluster.Log.Says("orders-0 has lost its majority and goes on from broker 1's replica"));
+        Assert.True(cluster.Log.Says("orders-0 has lost its majority and continues from broker 1's replica"));
         Assert.True(cluster.Log.Says("orders-0 has permanently lost its majority and continues from this broker's replica alone"));
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
         cluster.Wipe(7);
@@ -82,7 +82,7 @@ public sealed class UncleanElectionTests
 
         await TestCluster.EventuallyAsync(() => new[] { 7, 8 }.All(id => cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.IsRefilling));
         var ready = await HealthTests.GetAsync(cluster[7], "/readyz?verbose");
-        Assert.Contains("[!] storage: may lack records until a leader has filled them again: orders-0\n", ready.Text, StringComparison.Ordinal);
+        Assert.Contains("[!] storage: recovering, may lack records until resynchronized by a leader: orders-0\n", ready.Text, StringComparison.Ordinal);
         Assert.Equal("1", await HealthTests.GaugeAsync(cluster[7], "raftlog_partitions_refilling"));
         Assert.Equal(1, cluster.Image(2).TopicsByName["orders"].Partitions[0].Leader.Value);
         await cluster.StartAsync(1);

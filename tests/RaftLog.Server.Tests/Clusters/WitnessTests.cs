@@ -62,7 +62,7 @@ public sealed class WitnessTests
             new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 2, Assignments = [], Configs = [] }] }, 7);
         Assert.Equal(ErrorCode.None, Assert.Single(created.Topics).ErrorCode);
         Assert.Contains("no other broker is there to hold its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
-        Assert.True(cluster.Log.Says("Topic orders has 2 replicas, and no other broker is there to hold its witnesses"));
+        Assert.True(cluster.Log.Says("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
 
         await cluster.StartAsync(3);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));

@@ -36,10 +36,10 @@ public class AccessConfigurationTests
     public void A_cluster_that_nobody_could_ever_administer_does_not_start()
     {
         Assert.Equal(
-            ["broker.yaml:4:3: security.superUsers: is required because of security.authorizer: acl. Without a super user, nobody could ever give the first permission"],
+            ["broker.yaml:4:3: security.superUsers: is required because of security.authorizer: acl. Without a super user, no client could create the first ACL"],
             Load.All($"{Logins}security:\n  authorizer: acl", []).Lines());
         Assert.Equal(
-            ["broker.yaml:2:3: security.authorizer: is acl, and no listener asks clients who they are: no super user could ever get in. Set the security of one to saslTls or saslPlaintext, or its tls.clientAuth"],
+            ["broker.yaml:2:3: security.authorizer: is acl, but no listener authenticates clients, so no super user could connect. Set a listener's security to saslTls or saslPlaintext, or set its tls.clientAuth"],
             Load.All("security:\n  authorizer: acl\n  superUsers: [admin]", []).Lines());
     }
 
@@ -56,7 +56,7 @@ public class AccessConfigurationTests
     public void Settings_that_change_nothing_are_warned_of()
     {
         Assert.Contains(WarningsOf("security:\n  superUsers: [admin]"), static warning => warning.StartsWith("security.superUsers has no effect", StringComparison.Ordinal));
-        Assert.Contains(WarningsOf("security:\n  authorizer: observe"), static warning => warning.EndsWith("nothing is refused", StringComparison.Ordinal));
+        Assert.Contains(WarningsOf("security:\n  authorizer: observe"), static warning => warning.EndsWith("not enforced", StringComparison.Ordinal));
 
         static IReadOnlyList<string> WarningsOf(string yaml) => BrokerOptionsChecks.WarningsOf(Load.All(yaml, []).Options);
     }
@@ -68,6 +68,6 @@ public class AccessConfigurationTests
 
         var errors = Load.All($"{cluster}security:\n  authorizer: acl\n  superUsers: ['User:ANONYMOUS']", []).Lines();
 
-        Assert.Contains("cluster.secretFile: is required because clients need permissions", Assert.Single(errors), StringComparison.Ordinal);
+        Assert.Contains("cluster.secretFile: is required because ACLs are enforced", Assert.Single(errors), StringComparison.Ordinal);
     }
 }

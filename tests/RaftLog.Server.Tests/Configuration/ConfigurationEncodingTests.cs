@@ -58,7 +58,7 @@ public sealed class ConfigurationEncodingTests : IDisposable
         Assert.Equal([$"{_file}:1:1: every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"], unmarked.Lines());
 
         var cut = Read([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes(Yaml), 7]);
-        Assert.Equal([$"{_file}:1:1: begins as utf-16 and does not go on as such; save the file as UTF-8"], cut.Lines());
+        Assert.Equal([$"{_file}:1:1: has a utf-16 byte order mark but is not valid utf-16; save the file as UTF-8"], cut.Lines());
     }
 
     [Fact]

@@ -47,15 +47,15 @@ public class ConfigurationErrorTests
         { "node:\n  id:\u00a02\n  rack: a\n", ["broker.yaml:2:6: not valid YAML: a no-break space (U+00A0) follows the colon; write a plain one instead"] },
 
         // Merge keys.
-        { "node:\n  <<: 3\n", ["broker.yaml:2:3: node.<<: takes in the keys of a section (<<: *name), and this is a value"] },
-        { "node:\n  <<: { id: 2 }\n  <<: { rack: a }\n", ["broker.yaml:3:3: node.<<: duplicate key; <<: [*one, *other] takes in several sections"] },
+        { "node:\n  <<: 3\n", ["broker.yaml:2:3: node.<<: can only merge a section (<<: *name), but found a value"] },
+        { "node:\n  <<: { id: 2 }\n  <<: { rack: a }\n", ["broker.yaml:3:3: node.<<: duplicate key; <<: [*one, *other] merges several sections"] },
 
         // What this version does not have is refused, never ignored.
-        { "admin:\n  auth: true", ["broker.yaml:2:3: admin.auth: unknown key; admin.tls and admin.tokenFile say how to log in"] },
+        { "admin:\n  auth: true", ["broker.yaml:2:3: admin.auth: unknown key; configure authentication with admin.tls and admin.tokenFile"] },
         { "quotas: {}", ["broker.yaml:1:1: quotas: unknown key; quotas are not supported by this version"] },
 
         // Between keys.
-        { "listeners:\n  - tls: { certificate: a }", ["broker.yaml:2:5: listeners.0.tls: has no effect while listeners.0.security is plaintext; set that to tls, or leave this out"] },
+        { "listeners:\n  - tls: { certificate: a }", ["broker.yaml:2:5: listeners.0.tls: has no effect while listeners.0.security is plaintext; set that to tls, or remove this key"] },
         { "listeners:\n  - security: tls", ["broker.yaml:2:5: listeners.0.tls.certificate: is required because listeners.0.security is tls"] },
         { "listeners:\n  - security: tls\n    tls: { key: a }", ["broker.yaml:3:5: listeners.0.tls.certificate: is required because listeners.0.security is tls"] },
         { "listeners:\n  - name: a\n  - name: b", ["broker.yaml:3:5: listeners.1.port: port 9092 is already taken by listeners.0"] },
@@ -64,10 +64,10 @@ public class ConfigurationErrorTests
         { "listeners:\n  - { name: a, port: 7, address: 0.0.0.0, advertised: 'h:7' }\n  - { name: b, port: 7 }", ["broker.yaml:3:16: listeners.1.port: port 7 is already taken by listeners.0"] },
         { "listeners:\n  - address: 0.0.0.0", ["broker.yaml:2:5: listeners.0.advertised: is required when the address is 0.0.0.0, which clients cannot connect to"] },
         { "listeners:\n  - advertised: 0.0.0.0:9092", ["broker.yaml:2:5: listeners.0.advertised: must be an address that clients can connect to, is 0.0.0.0:9092"] },
-        { "admin:\n  address: 0.0.0.0", ["broker.yaml:2:3: admin.address: 0.0.0.0 is not loopback, and without encryption nobody can log in there; set admin.tls, or let everybody in with admin.insecure: true"] },
+        { "admin:\n  address: 0.0.0.0", ["broker.yaml:2:3: admin.address: 0.0.0.0 is not loopback, so authentication requires TLS; set admin.tls, or disable authentication with admin.insecure: true"] },
         { "cluster:\n  heartbeat: 300ms", ["broker.yaml:2:3: cluster.electionTimeout: must be at least three times cluster.heartbeat (900ms), is 600ms"] },
-        { "cluster:\n  seeds: 1@node1:9093,2@node2:9093", ["broker.yaml:2:3: cluster.listener.address: is required: seed 1 is reached at node1:9093, which is not loopback; 0.0.0.0 listens everywhere"] },
-        { "cluster:\n  seeds: 2@node2:9093", ["broker.yaml:2:3: cluster.listener.address: is required: the seeds are on other machines and connect to this broker too; 0.0.0.0 listens everywhere"] },
+        { "cluster:\n  seeds: 1@node1:9093,2@node2:9093", ["broker.yaml:2:3: cluster.listener.address: is required: seed 1 is reached at node1:9093, which is not loopback; 0.0.0.0 listens on all interfaces"] },
+        { "cluster:\n  seeds: 2@node2:9093", ["broker.yaml:2:3: cluster.listener.address: is required: the seeds are on other machines and connect to this broker too; 0.0.0.0 listens on all interfaces"] },
         { "cluster:\n  seeds: 2@node2:9093\n  listener: { address: 0.0.0.0 }", ["broker.yaml:3:3: cluster.listener.advertised: is required when the address is 0.0.0.0, which other brokers cannot connect to"] },
         { "cluster:\n  seeds:\n    - { id: 1, address: 'localhost:1' }\n    - { id: 1, address: 'localhost:2' }", ["broker.yaml:4:9: cluster.seeds.1.id: 1 is already the id of cluster.seeds.0"] },
         { "cluster:\n  seeds:\n    - { id: 1, address: 'localhost:1' }\n    - { id: 2, address: 'localhost:1' }", ["broker.yaml:4:16: cluster.seeds.1.address: localhost:1 is already the address of cluster.seeds.0"] },
@@ -112,11 +112,11 @@ public class ConfigurationErrorTests
     [Theory]
     [InlineData("listeners.1.port=1", "--set listeners.1.port=1: listeners.1.name: 'external' is already the name of listeners.0")]
     [InlineData("listeners.3.port=1", "--set listeners.3.port=1: listeners.3: there is no listeners.1 before it; number items from 0 without gaps")]
-    [InlineData("listeners.first.port=1", "--set listeners.first.port=1: listeners.first: 'first' is not the number of an item, which starts at 0")]
+    [InlineData("listeners.first.port=1", "--set listeners.first.port=1: listeners.first: 'first' is not a list index (0, 1, ...)")]
     [InlineData("listeners.0=1", "--set listeners.0=1: is a section, not a value; set one of its keys: name, address, port, advertised, security, tls, sasl")]
     [InlineData("node=3", "--set node=3: is a section, not a value; set one of its keys: id, dataDir, rack")]
-    [InlineData("node.id.x=3", "--set node.id.x=3: node.id: is a value; there is nothing below it")]
-    [InlineData("listeners.0.tls.key=a", "--set listeners.0.tls.key=a: listeners.0.tls: has no effect while listeners.0.security is plaintext; set that to tls, or leave this out")]
+    [InlineData("node.id.x=3", "--set node.id.x=3: node.id: is a value and has no subkeys")]
+    [InlineData("listeners.0.tls.key=a", "--set listeners.0.tls.key=a: listeners.0.tls: has no effect while listeners.0.security is plaintext; set that to tls, or remove this key")]
     [InlineData("cluster.seeds=1@localhost:1,2@b:2,1@b:3", "--set cluster.seeds=1@localhost:1,2@b:2,1@b:3: cluster.seeds.2.id: 1 is already the id of cluster.seeds.0")]
     public void Setting_with_a_mistake_says_what(string setting, string line) =>
         Assert.Equal([line], Load.Set(setting).Lines());
@@ -140,7 +140,7 @@ public class ConfigurationErrorTests
     {
         var configuration = Load.All("node: { id: 4 }", new() { [written] = "1" }, rules: new KafkaConfigRules());
 
-        Assert.Equal([$"{written}: is not read; did you mean {meant}? Two underscores stand between the names"], configuration.Lines());
+        Assert.Equal([$"{written}: is not recognized; did you mean {meant}? Separate the parts with two underscores"], configuration.Lines());
     }
 
     [Fact]
@@ -250,8 +250,8 @@ public class ConfigurationErrorTests
         Assert.Equal(
             [
                 "broker.yaml:2:3: topicDefaults.group.max.size: is no topic config; it belongs under 'groups'",
-                "broker.yaml:6:3: groups.group.max.sise: unknown config of group coordinators; did you mean 'group.max.size'?",
-                "broker.yaml:7:3: groups.retention.ms: is no config of group coordinators; it belongs under 'topicDefaults'",
+                "broker.yaml:6:3: groups.group.max.sise: unknown group coordinator config; did you mean 'group.max.size'?",
+                "broker.yaml:7:3: groups.retention.ms: is not a group coordinator config; it belongs under 'topicDefaults'",
                 "broker.yaml:8:3: groups.session: expected a value, found a list; write the name with its dots, as Kafka does",
             ],
             configuration.Lines());
@@ -266,7 +266,7 @@ public class ConfigurationErrorTests
         var configuration = Load.All(
             "groups:\n  transaction.max.timeout.ms: 5\n", new() { ["RAFTLOG__TRANSACTIONS__TRANSACTION_MAX_TIMEOUT_MS"] = "1h" }, rules: new KafkaConfigRules());
 
-        Assert.Equal(["broker.yaml:2:3: groups.transaction.max.timeout.ms: is no config of group coordinators; it belongs under 'transactions'"], configuration.Lines());
+        Assert.Equal(["broker.yaml:2:3: groups.transaction.max.timeout.ms: is not a group coordinator config; it belongs under 'transactions'"], configuration.Lines());
         Assert.Equal("3600000", configuration.Options.Transactions["transaction.max.timeout.ms"]);
     }
 
@@ -304,8 +304,8 @@ public class ConfigurationErrorTests
 
         Assert.Equal(
             [
-                "listener 'external' on 0.0.0.0 has no authentication: whoever reaches it may read, write and delete everything",
-                "node.dataDir is :memory:: nothing survives this process",
+                "listener 'external' on 0.0.0.0 has no authentication: any client that reaches it can read, write and delete everything",
+                "node.dataDir is :memory:: all data is lost when this process exits",
             ],
             BrokerOptionsChecks.WarningsOf(options));
         Assert.Empty(BrokerOptionsChecks.WarningsOf(new BrokerOptions()));

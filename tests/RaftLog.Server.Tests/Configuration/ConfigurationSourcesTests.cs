@@ -127,9 +127,9 @@ public class ConfigurationSourcesTests
     }
 
     [Theory]
-    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', listener: { address: 0.0.0.0 } }", "asks nobody for a secret")]
-    [InlineData("cluster: { seeds: '1@localhost:1,2@localhost:2' }", "2 seeds survive no more failures than 1")]
-    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', secretFile: s, listener: { address: 0.0.0.0 } }", "is advertised at loopback")]
+    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', listener: { address: 0.0.0.0 } }", "does not authenticate brokers")]
+    [InlineData("cluster: { seeds: '1@localhost:1,2@localhost:2' }", "2 seeds tolerate no more failures than 1")]
+    [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', secretFile: s, listener: { address: 0.0.0.0 } }", "advertises a loopback address")]
     public void What_users_trip_on_is_said(string yaml, string warning)
     {
         var configuration = Load.Yaml(yaml);
@@ -189,7 +189,7 @@ public class ConfigurationSourcesTests
 
         var errors = Load.Yaml("a0: &a0 [1]\n" + string.Join('\n', lines)).Lines();
 
-        Assert.Contains(errors, static e => e.Contains("stands for too much", StringComparison.Ordinal));
+        Assert.Contains(errors, static e => e.Contains("expands to too many nodes or levels", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -73,7 +73,7 @@ public class KafkaVariablesTests
 
         Assert.Equal(5, read.Options.Node.Id);
         Assert.Equal(["PLAINTEXT 0.0.0.0:29092 broker:29092", "PLAINTEXT_HOST 0.0.0.0:9092 localhost:9092"], Listeners(read));
-        Assert.StartsWith("KAFKA_ZOOKEEPER_CONNECT: this broker is alone", read.Warnings[0], StringComparison.Ordinal);
+        Assert.StartsWith("KAFKA_ZOOKEEPER_CONNECT: this broker is standalone", read.Warnings[0], StringComparison.Ordinal);
         Assert.Equal("these variables are ignored: KAFKA_JMX_PORT", read.Warnings[1]);
     }
 
@@ -223,7 +223,7 @@ public class KafkaVariablesTests
     {
         var lines = Parse($"{On} {variable}", $"listeners: [{{ name: external, security: {security} }}]").Lines();
 
-        Assert.Equal(isError, lines.Any(line => line.StartsWith($"{variable.Split('=')[0]}: is a protection", StringComparison.Ordinal)));
+        Assert.Equal(isError, lines.Any(line => line.StartsWith($"{variable.Split('=')[0]}: is a security setting or limit", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -231,18 +231,18 @@ public class KafkaVariablesTests
     [InlineData("KAFKA_NODE_ID=one", "KAFKA_NODE_ID: node.id: 'one' is not a whole number")]
     [InlineData("KAFKA_CFG_NUM_PARTITIONS=0", "KAFKA_CFG_NUM_PARTITIONS: topicDefaults.num.partitions: ")]
     [InlineData("KAFKA_LOG_RETENTION_HOURS=7d", "KAFKA_LOG_RETENTION_HOURS: topicDefaults.retention.ms: '7d' is not a whole number")]
-    [InlineData("KAFKA_LOG_DIRS=/a,/b", "KAFKA_LOG_DIRS: node.dataDir: a broker keeps its data in one folder")]
+    [InlineData("KAFKA_LOG_DIRS=/a,/b", "KAFKA_LOG_DIRS: node.dataDir: multiple log directories are not supported")]
     [InlineData("KAFKA_LISTENERS=localhost:9092", "KAFKA_LISTENERS: 'localhost:9092' is not NAME://host:port")]
     [InlineData("KAFKA_LISTENERS=PLAINTEXT://:99999", "KAFKA_LISTENERS: 'PLAINTEXT://:99999' is not NAME://host:port")]
-    [InlineData("KAFKA_LISTENERS=OUTSIDE://localhost:9092", "KAFKA_LISTENERS: the protocol of OUTSIDE is none of")]
+    [InlineData("KAFKA_LISTENERS=OUTSIDE://localhost:9092", "KAFKA_LISTENERS: the protocol of OUTSIDE must be")]
     [InlineData("KAFKA_LISTENERS=SSL://localhost:9092", "KAFKA_LISTENERS: listeners.0.tls.certificate: is required")]
-    [InlineData("KAFKA_LISTENERS=PLAINTEXT://localhost:1 KAFKA_ADVERTISED_LISTENERS=OTHER://a:1", "KAFKA_ADVERTISED_LISTENERS: OTHER is none of the listeners in KAFKA_LISTENERS")]
+    [InlineData("KAFKA_LISTENERS=PLAINTEXT://localhost:1 KAFKA_ADVERTISED_LISTENERS=OTHER://a:1", "KAFKA_ADVERTISED_LISTENERS: OTHER is not one of the listeners in KAFKA_LISTENERS")]
     [InlineData("KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://0.0.0.0:9092", "KAFKA_ADVERTISED_LISTENERS: listeners.0.advertised: must be an address that clients can connect to")]
     [InlineData("KAFKA_CONTROLLER_QUORUM_VOTERS=kafka:9093", "KAFKA_CONTROLLER_QUORUM_VOTERS: cluster.seeds: 'kafka:9093' is not id@host:port")]
-    [InlineData("KAFKA_PROCESS_ROLES=controller", "KAFKA_PROCESS_ROLES: is 'controller', and every RaftLog node is both")]
-    [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", "KAFKA_ZOOKEEPER_CONNECT: brokers find each other by KAFKA_CONTROLLER_QUORUM_VOTERS only")]
-    [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_BROKER_ID=2", "KAFKA_ZOOKEEPER_CONNECT: brokers find each other by KAFKA_CONTROLLER_QUORUM_VOTERS only")]
-    [InlineData($"{Voters} KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SSL", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: protects the controller's listener")]
+    [InlineData("KAFKA_PROCESS_ROLES=controller", "KAFKA_PROCESS_ROLES: is 'controller', but every RaftLog node has both roles")]
+    [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=3", "KAFKA_ZOOKEEPER_CONNECT: brokers discover each other only through KAFKA_CONTROLLER_QUORUM_VOTERS")]
+    [InlineData("KAFKA_ZOOKEEPER_CONNECT=zk:2181 KAFKA_BROKER_ID=2", "KAFKA_ZOOKEEPER_CONNECT: brokers discover each other only through KAFKA_CONTROLLER_QUORUM_VOTERS")]
+    [InlineData($"{Voters} KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SSL", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: secures the controller listener")]
     public void An_error_names_the_variable(string variables, string begin) =>
         Assert.StartsWith(begin, Assert.Single(Parse($"{variables} {On}").Lines()), StringComparison.Ordinal);
 

@@ -46,7 +46,7 @@ public sealed class KafkaVolumesTests : IDisposable
         var judged = Judge(dataDir);
 
         Assert.Empty(judged.Errors);
-        Assert.Equal(isLost, judged.Warnings.Any(static warning => warning.Contains("is in no volume", StringComparison.Ordinal)));
+        Assert.Equal(isLost, judged.Warnings.Any(static warning => warning.Contains("is not on a volume", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class KafkaVolumesTests : IDisposable
         Mount(mount);
         Write($"{mount}/{file}");
 
-        Assert.All([ImageDataDir, mount], dataDir => Assert.StartsWith($"{mount} holds data of Apache Kafka", Assert.Single(Judge(dataDir).Errors).Problem, StringComparison.Ordinal));
+        Assert.All([ImageDataDir, mount], dataDir => Assert.StartsWith($"{mount} contains Apache Kafka data", Assert.Single(Judge(dataDir).Errors).Problem, StringComparison.Ordinal));
     }
 
     [Theory]

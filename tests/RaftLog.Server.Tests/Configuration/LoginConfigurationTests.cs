@@ -41,12 +41,12 @@ public sealed class LoginConfigurationTests : IDisposable
 
     [Theory]
     [InlineData("    sasl: { mechanisms: [] }", "listeners.0.sasl.mechanisms: needs at least one of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512")]
-    [InlineData("    sasl: { mechanisms: [PLAIN, plain] }", "listeners.0.sasl.mechanisms: names something twice")]
+    [InlineData("    sasl: { mechanisms: [PLAIN, plain] }", "listeners.0.sasl.mechanisms: contains a duplicate")]
     [InlineData("    sasl: { mechanisms: SCRAM-SHA-521 }", "did you mean 'SCRAM-SHA-512'?")]
     [InlineData("    sasl: { mechanisms: GSSAPI }", "'GSSAPI' is not supported by this version")]
     [InlineData("security:\n  administrator: { name: admin }", "security.administrator.passwordFile: is required because security.administrator.name is set")]
-    [InlineData("security:\n  administrator: { password: hidden-word }", "security.administrator.name: is required because there is a password")]
-    [InlineData("security:\n  administrator: { name: a, password: hidden-word, passwordFile: b }", "is one password too many")]
+    [InlineData("security:\n  administrator: { password: hidden-word }", "security.administrator.name: is required because a password is set")]
+    [InlineData("security:\n  administrator: { name: a, password: hidden-word, passwordFile: b }", "conflicts with security.administrator.password")]
     public void What_does_not_fit_is_refused(string lines, string expected)
     {
         var configuration = Load.All(Listener + lines, []);
@@ -62,10 +62,10 @@ public sealed class LoginConfigurationTests : IDisposable
     [InlineData("audience: a, jwksFile: f", "oauth.issuer: is required because listeners.0.sasl.mechanisms has OAUTHBEARER")]
     [InlineData("issuer: i, jwksFile: f", "oauth.audience: is required")]
     [InlineData("issuer: i, audience: a", "oauth.jwksFile: is required because listeners.0.sasl.mechanisms has OAUTHBEARER; set it or jwksUrl")]
-    [InlineData("issuer: i, audience: a, jwksFile: f, jwksUrl: 'https://issuer.test/keys'", "oauth.jwksUrl: is one source of keys too many")]
-    [InlineData("issuer: i, audience: a, jwksUrl: 'http://issuer.test/keys'", "oauth.jwksUrl: is no https address")]
-    [InlineData("issuer: i, audience: a, jwksUrl: 'https://me:hidden@issuer.test/keys'", "oauth.jwksUrl: is no https address")]
-    [InlineData("issuer: i, audience: a, jwksUrl: issuer.test", "oauth.jwksUrl: is no https address")]
+    [InlineData("issuer: i, audience: a, jwksFile: f, jwksUrl: 'https://issuer.test/keys'", "oauth.jwksUrl: conflicts with")]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'http://issuer.test/keys'", "oauth.jwksUrl: must be an https URL")]
+    [InlineData("issuer: i, audience: a, jwksUrl: 'https://me:hidden@issuer.test/keys'", "oauth.jwksUrl: must be an https URL")]
+    [InlineData("issuer: i, audience: a, jwksUrl: issuer.test", "oauth.jwksUrl: must be an https URL")]
     public void Tokens_need_an_issuer_an_audience_and_keys_that_nobody_can_change(string oauth, string? expected)
     {
         var configuration = Load.All($"{Listener}    sasl: {{ mechanisms: OAUTHBEARER, oauth: {{ {oauth} }} }}", []);
@@ -86,7 +86,7 @@ public sealed class LoginConfigurationTests : IDisposable
         var configuration = Load.All("listeners:\n  - sasl: { mechanisms: PLAIN }", []);
 
         Assert.Equal(
-            ["broker.yaml:2:5: listeners.0.sasl: has no effect, because nobody is asked to log in; set security: saslTls or saslPlaintext"], configuration.Lines());
+            ["broker.yaml:2:5: listeners.0.sasl: has no effect, because the listener does not use SASL; set security: saslTls or saslPlaintext"], configuration.Lines());
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class LoginConfigurationTests : IDisposable
     {
         var options = Load.All(Listener, []).Options;
 
-        Assert.Contains("security.administrator is not set: only users that the cluster has already can log in", BrokerOptionsChecks.WarningsOf(options));
+        Assert.Contains("security.administrator is not set: only existing users can authenticate", BrokerOptionsChecks.WarningsOf(options));
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class LoginConfigurationTests : IDisposable
         File.WriteAllText(empty, "\n");
 
         Assert.Equal(("admin", "secret word"), AuthenticationChecks.ReadAdministrator(With(full)));
-        Assert.Contains("holds no password", Assert.Throws<BrokerStartException>(() => AuthenticationChecks.ReadAdministrator(With(empty))).Message, StringComparison.Ordinal);
+        Assert.Contains("contains no password", Assert.Throws<BrokerStartException>(() => AuthenticationChecks.ReadAdministrator(With(empty))).Message, StringComparison.Ordinal);
         Assert.Contains("cannot be read", Assert.Throws<BrokerStartException>(() => AuthenticationChecks.ReadAdministrator(With(full + "-gone"))).Message, StringComparison.Ordinal);
 
         static BrokerOptions With(string file) => new()

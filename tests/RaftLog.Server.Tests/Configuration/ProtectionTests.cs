@@ -15,8 +15,8 @@ public sealed class ProtectionTests
     {
         var line = Assert.Single(Load.Yaml(Open + Logins).Lines());
 
-        Assert.StartsWith("broker.yaml:5:5: cluster.secretFile: is required because clients log in", line, StringComparison.Ordinal);
-        Assert.EndsWith("name a file with a secret here, or set cluster.listener.tls", line, StringComparison.Ordinal);
+        Assert.StartsWith("broker.yaml:5:5: cluster.secretFile: is required because a listener uses SASL", line, StringComparison.Ordinal);
+        Assert.EndsWith("set it to a file with a shared secret, or set cluster.listener.tls", line, StringComparison.Ordinal);
     }
 
     /// <summary>Until then, whoever reaches the port gets in without a certificate.</summary>
@@ -25,7 +25,7 @@ public sealed class ProtectionTests
     {
         var line = Assert.Single(Load.Yaml(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n" + Logins).Lines());
 
-        Assert.EndsWith("name a file with a secret here, or take cluster.listener.tls.required: false away", line, StringComparison.Ordinal);
+        Assert.EndsWith("set it to a file with a shared secret, or remove cluster.listener.tls.required: false", line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ProtectionTests
         const string Access = "security: { authorizer: acl, superUsers: ['User:ANONYMOUS'] }\n";
         var line = Assert.Single(Load.Yaml(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n" + Access).Lines());
 
-        Assert.StartsWith("broker.yaml:4:13: cluster.secretFile: is required because clients need permissions", line, StringComparison.Ordinal);
+        Assert.StartsWith("broker.yaml:4:13: cluster.secretFile: is required because ACLs are enforced", line, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -59,7 +59,7 @@ public sealed class ProtectionTests
     [InlineData("listeners: [{ name: a }, { name: b, port: 9095, security: saslPlaintext }]\n", false)]
     public void An_administrator_is_warned_of_while_nobody_has_to_log_in(string listeners, bool isWarned)
     {
-        const string Warning = "security.administrator has no effect, because no listener asks clients to log in; set the security of one to saslTls or saslPlaintext";
+        const string Warning = "security.administrator has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext";
 
         Assert.Equal(isWarned, Warnings(listeners + "security: { administrator: { name: admin, password: x } }").Contains(Warning));
     }

@@ -61,7 +61,7 @@ public sealed class ClientCertificateTests : IDisposable
         }
 
         AssertSaid($"{principal} at ");
-        AssertSaid("Its certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
+        AssertSaid("The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
     }
 
     [Theory]
@@ -77,9 +77,9 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("audit")), version);
         }
 
-        AssertSaid("on listener external: its TLS handshake failed. It shows no certificate, and listeners.0.tls.clientAuth is require.");
-        AssertSaid("on listener external: its TLS handshake failed. Its certificate is refused: CN=billing is not believed: it leads to CN=theirs, which is no authority in ");
-        AssertSaid("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules fits CN=audit.");
+        AssertSaid("on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require.");
+        AssertSaid("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not believed: it leads to CN=theirs, which is no authority in ");
+        AssertSaid("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit.");
         AssertSaid("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }
 
@@ -95,7 +95,7 @@ public sealed class ClientCertificateTests : IDisposable
             }
         }
 
-        var lines = _log.Lines.Where(static line => line.Contains("Its certificate is refused", StringComparison.Ordinal)).ToList();
+        var lines = _log.Lines.Where(static line => line.Contains("The client certificate was rejected", StringComparison.Ordinal)).ToList();
         Assert.InRange(lines.Count, 1, 2);
         Assert.All(lines, static line => Assert.InRange(line.Length, 1, 1000));
     }
@@ -150,7 +150,7 @@ public sealed class ClientCertificateTests : IDisposable
         var own = Listener(TlsClientAuth.None).Tls;
 
         AssertRefused("clientAuth: require", "6:7: listeners.0.tls.ca: is required because listeners.0.tls.clientAuth is set");
-        AssertRefused($"ca: {own.Ca}", "6:7: listeners.0.tls.ca: has no effect while listeners.0.tls.clientAuth is none; set that to request or require, or leave this out");
+        AssertRefused($"ca: {own.Ca}", "6:7: listeners.0.tls.ca: has no effect while listeners.0.tls.clientAuth is none; set that to request or require, or remove this key");
         AssertRefused("clientAuth: always", "6:7: listeners.0.tls.clientAuth: 'always' is not one of none, request, require");
         AssertRefused($"clientAuth: require\n      ca: {own.Key}", $"7:7: listeners.0.tls.ca: {own.Key} cannot be used: it holds no certificate in PEM form");
         AssertRefused($"clientAuth: require\n      ca: {own.Ca}\n      principalRules: 'RULE:a/b'", "8:7: listeners.0.tls.principalRules: 'RULE:a/b' lacks a slash: RULE:pattern/replacement/");

@@ -94,8 +94,8 @@ public sealed class TlsListenerTests : IDisposable
         using var late = await ConnectAsync(broker.EndPoint, "after");
 
         foreach (var client in (RawClient[])[early, meanwhile, late]) await AskAsync(client);
-        Assert.StartsWith($"tls: The certificates for clients have changed and cannot be used; those from before stay in force. listeners.3.tls.key: {files.Key} cannot be used: ", complaint, StringComparison.Ordinal);
-        Assert.Contains("Connections to clients use the certificate CN=after from now on", _log.Lines.Last(), StringComparison.Ordinal);
+        Assert.StartsWith($"tls: Failed to reload the TLS certificates for clients; the previous certificates remain in use. listeners.3.tls.key: {files.Key} cannot be used: ", complaint, StringComparison.Ordinal);
+        Assert.Contains("for clients: new connections use CN=after", _log.Lines.Last(), StringComparison.Ordinal);
         Assert.Equal(["listeners.3.tls", "listeners.3.tls"], expiries);
     }
 
@@ -169,7 +169,7 @@ public sealed class TlsListenerTests : IDisposable
         _folder.Write("broker", _authority.Issue("old", until: -1), "");
         time.Advance(TimeSpan.FromSeconds(5));
 
-        Assert.Contains("those from before stay in force. listeners.0.tls.certificate: ", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Contains("the previous certificates remain in use. listeners.0.tls.certificate: ", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

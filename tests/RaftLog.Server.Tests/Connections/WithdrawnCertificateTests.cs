@@ -137,7 +137,7 @@ public sealed class WithdrawnCertificateTests : IDisposable
         void AssertRefused(string text, string why)
         {
             File.WriteAllText(_withdrawn, text);
-            Assert.StartsWith($"admin.tls.withdrawn: {_withdrawn} cannot be used: {why}", ListenerTls.ProblemWith(_files, "admin.tls")?.Message, StringComparison.Ordinal);
+            Assert.StartsWith($"admin.tls.revoked: {_withdrawn} cannot be used: {why}", ListenerTls.ProblemWith(_files, "admin.tls")?.Message, StringComparison.Ordinal);
         }
     }
 

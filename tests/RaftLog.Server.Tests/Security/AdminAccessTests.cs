@@ -112,7 +112,7 @@ public sealed class AdminAccessTests : IDisposable
 
         // The reset can reach the client at any step of its connection setup.
         Assert.True(failure is HttpRequestException or SocketException or IOException, failure?.ToString() ?? "The request succeeded.");
-        Assert.True(_log.Says("does not get into the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
+        Assert.True(_log.Says("to the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GetAsync(broker, "/metrics", certificate: _authority.Issue("prometheus"))).Status);
         using var theirs = new TestAuthority("theirs");
         await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus")));
-        Assert.True(_log.Says("does not get into the admin endpoint. Its certificate is refused: CN=prometheus is not believed"), string.Join('\n', _log.Lines));
+        Assert.True(_log.Says("to the admin endpoint. The client certificate was rejected: CN=prometheus is not believed"), string.Join('\n', _log.Lines));
     }
 
     [Fact]
@@ -146,8 +146,8 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Theory]
-    [InlineData("address: 0.0.0.0, tokenFile: f", "admin.address: 0.0.0.0 is not loopback, and without encryption nobody can log in there")]
-    [InlineData("insecure: true, tokenFile: f", "admin.tokenFile: has no effect while admin.insecure lets everybody in")]
+    [InlineData("address: 0.0.0.0, tokenFile: f", "admin.address: 0.0.0.0 is not loopback, so authentication requires TLS")]
+    [InlineData("insecure: true, tokenFile: f", "admin.tokenFile: has no effect while admin.insecure disables authentication")]
     [InlineData("tls: { key: k }", "admin.tls.certificate: is required because admin.tls is set")]
     [InlineData("tls: { certificate: nowhere.crt }", "admin.tls.certificate: nowhere.crt cannot be used")]
     [InlineData("tls: { certificate: nowhere.crt, clientAuth: require }", "admin.tls.ca: is required because admin.tls.clientAuth is set")]

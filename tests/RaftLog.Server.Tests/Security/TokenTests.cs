@@ -182,7 +182,7 @@ public sealed class TokenTests : IDisposable
 
         var problem = Assert.Throws<BrokerStartException>(() => Open(Options())).Message;
 
-        Assert.StartsWith($"listeners.0.sasl.oauth.keysFile: {KeysFile} cannot be used: ", problem, StringComparison.Ordinal);
+        Assert.StartsWith($"listeners.0.sasl.oauth.jwksFile: {KeysFile} cannot be used: ", problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal byte[] Digest()
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("withdrawn", Withdrawn)];
+        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("revoked", Withdrawn)];
         foreach (var (name, path) in all)
         {
             if (path is not null) digest.AppendData(Reading(name, path, File.ReadAllBytes));
@@ -59,7 +59,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
     {
-        var withdrawn = Withdrawn is null ? null : Reading("withdrawn", Withdrawn, RevocationList.Read);
+        var withdrawn = Withdrawn is null ? null : Reading("revoked", Withdrawn, RevocationList.Read);
         var authorities = ca is null ? null : new TrustedAuthorities(ca, Reading("ca", ca, CertificateReader.ReadPem), withdrawn);
         var (own, chain) = ReadOwn();
         var (problem, firstToExpire) = IsForClients || authorities is null

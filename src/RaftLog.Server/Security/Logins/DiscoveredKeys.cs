@@ -25,7 +25,7 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
 
         // A remote issuer must not make the broker call a service on its own loopback.
         if (TextOf(document, "jwks_uri") is not { } url || !KeyUrl.IsSafe(url) || (new Uri(url).IsLoopback && !new Uri(issuer).IsLoopback))
-            throw new InvalidDataException("its jwks_uri is missing, or is not a remote https address; set oauth.keysUrl");
+            throw new InvalidDataException("its jwks_uri is missing, or is not a remote https address; set oauth.jwksUrl");
         return await new KeyUrl(new Uri(url)).ReadAsync(cancellationToken);
     }
 

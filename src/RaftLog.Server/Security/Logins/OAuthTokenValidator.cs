@@ -41,11 +41,11 @@ internal sealed class OAuthTokenValidator : IDisposable
         if (options.KeysFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // validated at startup
         try
         {
-            return Of(options, new KeyFile(file), SecretFile.Read($"{section}.keysFile", file), time, logger);
+            return Of(options, new KeyFile(file), SecretFile.Read($"{section}.jwksFile", file), time, logger);
         }
         catch (ArgumentException e)
         {
-            throw new BrokerStartException($"{section}.keysFile: {file} cannot be used: {e.Message}", e);
+            throw new BrokerStartException($"{section}.jwksFile: {file} cannot be used: {e.Message}", e);
         }
     }
 
