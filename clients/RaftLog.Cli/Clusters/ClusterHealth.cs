@@ -17,7 +17,7 @@ internal sealed class ClusterHealth : Verb
         var diagnosis = new Diagnosis(await ClusterStateSnapshot.TakeAsync(admin, run.Token));
         try
         {
-            while (run.Get(_wait) && diagnosis.Findings is [var worst, ..])
+            while (run.Get(_wait) && diagnosis.Failure is { } worst)
             {
                 run.Terminal.Progress(() => $"Waiting: {worst.Code}");
                 await Task.Delay(LookInterval, run.Token);
@@ -28,10 +28,9 @@ internal sealed class ClusterHealth : Verb
         {
             // Also print the remaining problems if the wait is interrupted or times out.
             diagnosis = diagnosis.For(run);
-            var lines = diagnosis.Findings.SelectMany(static f => (string[])[$"{(f.IsCritical ? "error" : "warning")}: {f.Problem}", $"  try: {f.Advice}"]);
-            run.Output.Sentence("ClusterHealth", diagnosis.ToRow(), lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
+            run.Output.Sentence("ClusterHealth", diagnosis.ToRow(), diagnosis.Lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
         }
 
-        if (diagnosis.Findings.Count > 0) run.ExitCode = ExitCode.Failed;
+        if (diagnosis.Failure is not null) run.ExitCode = ExitCode.Failed;
     }
 }

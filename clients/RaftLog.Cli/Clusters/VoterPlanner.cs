@@ -1,14 +1,13 @@
+using RaftLog.Server.AdminApi.Health;
+
 namespace RaftLog.Cli.Clusters;
 
 /// <summary>Inspects the metadata voters, and plans a voter's removal without losing the majority.</summary>
 internal static class VoterPlanner
 {
-    /// <summary>The maximum age of a member's last caught-up time. Apache Kafka's leader reports that time no matter how old it is.</summary>
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
-
     /// <summary>True if the member was recently caught up. Compares only timestamps from the leader's clock.</summary>
     internal static bool KeepsUp(QuorumDescription quorum, QuorumMember member) =>
-        member.Id == quorum.Leader || quorum.Voters.Max(static voter => voter.LastHeardAt) - member.LastCaughtUpAt < SilenceMax;
+        member.Id == quorum.Leader || quorum.Voters.Max(static voter => voter.LastHeardAt) - member.LastCaughtUpAt < HealthRules.VoterLagMax;
 
     /// <summary>True if brokers can be voters, as in RaftLog. Apache Kafka's voters are separately managed controllers.</summary>
     internal static async Task<bool> AreOfBrokersAsync(AdminClient admin, QuorumDescription quorum, CancellationToken ct) =>

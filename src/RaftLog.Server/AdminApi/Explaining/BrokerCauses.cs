@@ -1,3 +1,4 @@
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Hosting.Control;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
@@ -32,7 +33,7 @@ internal static class BrokerCauses
             ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produces are refused below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas take {Bytes(disk.LogBytes)}."]
             : [];
         if (disk.Largest.Count > 0) evidence.Add($"The largest: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
-        return new Cause(severity, "diskFull", DiagnosticMessages.FullDisk(broker), [.. evidence, .. more], DiagnosticMessages.ForFullDisk, "raftlog topic list", broker);
+        return HealthRules.DiskFull(broker).ToCause([.. evidence, .. more], "raftlog topic list") with { Severity = severity };
     }
 
     /// <summary>Reports a slow disk. Returns null if the disk is fast or was idle.</summary>
@@ -51,7 +52,7 @@ internal static class BrokerCauses
         var others = snapshot.Watches.Where(other => other.Key != broker && other.Value.MeanSync is not null).ToList();
         if (others.Count > 0) evidence.Add($"Elsewhere it takes {List(others.Select(static other => $"{Duration(other.Value.MeanSync.GetValueOrDefault())} on broker {other.Key}"))}.");
         return new Cause(
-            Severity.Warning, "slowDisk", $"The disk of broker {broker} is slow.", evidence,
+            Severity.Warning, ProblemCodes.SlowDisk, $"The disk of broker {broker} is slow.", evidence,
             $"Look at the device of {watch.Disk.Path} on that machine: who else uses it, whether a volume has used up its IOPS, whether it is failing.", "iostat -x 1", broker);
     }
 
@@ -64,11 +65,10 @@ internal static class BrokerCauses
         if (snapshot.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
         if (links.Exists(static each => each.Link.IsCertificateRefused)) return Distrust(broker, evidence);
         if (broker != snapshot.Self && !links.Exists(static each => each.Link.IsUp))
-            return new Cause(Severity.Warning, "brokerDown", DiagnosticMessages.Down(broker), evidence, DiagnosticMessages.ForDown(broker), "raftlog cluster nodes", broker);
+            return HealthRules.BrokerDown(broker).ToCause(evidence, "raftlog cluster nodes");
 
-        return new Cause(
-            Severity.Warning, "brokerSilent", $"Broker {broker} runs, and does not answer.",
-            [.. snapshot.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence], DiagnosticMessages.ForSilence, Broker: broker);
+        return HealthRules.BrokerUnresponsive(broker, $"Broker {broker} runs, and does not answer.")
+            .ToCause([.. snapshot.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence]);
     }
 
     /// <summary>Finds broken links between brokers that both responded. Both directions fail together and are reported once.</summary>
@@ -108,15 +108,13 @@ internal static class BrokerCauses
         var ahead = watch.Clock - reference.Clock;
         if (ahead.Duration() > BrokerClocks.DifferenceMax)
         {
-            yield return new Cause(
-                Severity.Warning, "clock", $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.",
-                [$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."], DiagnosticMessages.ForClock, Broker: broker);
+            yield return HealthRules.UnreliableClock(broker, $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.")
+                .ToCause([$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."]);
         }
         else if (!watch.IsClockSteady)
         {
-            yield return new Cause(
-                Severity.Warning, "clock", $"The clock of broker {broker} has jumped, or its machine has slept.",
-                ["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."], DiagnosticMessages.ForClock, Broker: broker);
+            yield return HealthRules.UnreliableClock(broker, $"The clock of broker {broker} has jumped, or its machine has slept.")
+                .ToCause(["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."]);
         }
     }
 }

@@ -1,3 +1,4 @@
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
 using static RaftLog.Server.DisplayFormat;
@@ -16,7 +17,7 @@ internal static class GroupCauses
         return
         [
             // A full disk does not block offset commits, which use the disk reserve.
-            .. (coordinator is null ? [] : PartitionCauses.Of(coordinator)).Where(static cause => cause is { Severity: Severity.Error, Code: not "diskFull" }),
+            .. (coordinator is null ? [] : PartitionCauses.Of(coordinator)).Where(static cause => cause is { Severity: Severity.Error, Code: not ProblemCodes.DiskFull }),
             .. Some(by[Progress.Leaderless]).Concat(Some(by[Progress.Unreadable])).SelectMany(static each => PartitionCauses.Of(each.Partition!)), // set in these states
             .. Some(by[Progress.Unreadable]).Select(each => Unreadable(group, each)),
             .. Some(by[Progress.Blocked]).Select(static each => TransactionCause.Of(each.Partition!)).OfType<Cause>(), // set in this state

@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
 using static RaftLog.Server.DisplayFormat;
@@ -37,11 +38,11 @@ internal sealed class NoLeaderCause
         var unable = _voters.FindAll(voter => WhyNoVote(voter) is not null);
         List<ReplicaLog> logs = [.. _voters.Except(unable).Select(LogOf)];
         List<string> evidence = [.. _voters.Select(voter => $"Broker {voter.Node} {WhyNoVote(voter) ?? DescribeVote(LogOf(voter))}.")];
-        if (!Elects(logs)) return new Cause(Severity.Error, "noMajority", Problem(unable), evidence, Advice(logs, unable));
+        if (!Elects(logs)) return new Cause(Severity.Error, ProblemCodes.NoMajority, Problem(unable), evidence, Advice(logs, unable));
         var terms = _voters.Max(voter => _partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
         if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Snapshot.Duration)}.");
         return new Cause(
-            Severity.Error, "noElection", $"Enough voters of {_partition.Name} are there, and have not agreed on a leader.", evidence,
+            Severity.Error, ProblemCodes.NoElection, $"Enough voters of {_partition.Name} are there, and have not agreed on a leader.", evidence,
             hasOtherCauses ? "They must reach each other, and their disks must store a vote. Fix the other causes listed here." : "An election takes a moment: ask again.");
     }
 

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
@@ -27,7 +28,7 @@ internal static class PartitionCauses
         if (led.InSync.Count >= led.InSyncMin) yield break;
         var lacking = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
         yield return new Cause(
-            Severity.Error, "underMinInSync",
+            Severity.Error, ProblemCodes.UnderMinInSync,
             $"{partition.Name} refuses produces with acks=all: min.insync.replicas asks for {led.InSyncMin} replicas in sync, and it has {led.InSync.Count}.",
             [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
             $"Bring back {Brokers(lacking)}. If producers cannot wait, lower the config until then: "
@@ -83,7 +84,7 @@ internal static class PartitionCauses
         var (leading, seconds) = (partition.Leading!, partition.Snapshot.Duration.TotalSeconds); // the caller checked Led
         foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
         {
-            if (named.Exists(cause => cause.Broker == broker && cause.Code != "clock")) continue;
+            if (named.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock)) continue;
             string[] evidence = partition.ReplicaOn(broker) is { } own
                 ? [$"It lacks {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
                 : [];
@@ -100,13 +101,13 @@ internal static class PartitionCauses
         var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)
         {
-            if (causes[i] is { Code: "slowDisk", Broker: { } broker } && partition.ReplicaOn(broker) is { IsDiskStalled: true })
+            if (causes[i] is { Code: ProblemCodes.SlowDisk, Broker: { } broker } && partition.ReplicaOn(broker) is { IsDiskStalled: true })
                 causes[i] = causes[i] with { Severity = Severity.Error, Evidence = [.. causes[i].Evidence, seen] };
         }
 
         if (causes.Exists(static cause => cause.Severity == Severity.Error)) return;
         causes.Add(new Cause(
-            Severity.Error, "stalled", $"{partition.Name} commits nothing, because no majority of its replicas acknowledges.", [seen],
+            Severity.Error, ProblemCodes.Stalled, $"{partition.Name} commits nothing, because no majority of its replicas acknowledges.", [seen],
             "Look at the disks of its brokers, and at the network between them.", "raftlog explain slow"));
     }
 }

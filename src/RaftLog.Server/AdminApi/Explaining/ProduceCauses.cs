@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using static RaftLog.Server.AdminApi.Explaining.BrokerCauses;
@@ -28,7 +29,7 @@ internal static class ProduceCauses
             .. Network(produces),
             .. QuotaCause.Find(snapshot, QuotaKeys.ProducerByteRate).Take(NamedMax).Select(each => each.Tell(snapshot)),
         ];
-        causes.AddRange(Waits(produces, isExplained: causes.Exists(static cause => cause is { Code: "slowDisk" or "slowNetwork", Severity: > Severity.Info })));
+        causes.AddRange(Waits(produces, isExplained: causes.Exists(static cause => cause is { Code: ProblemCodes.SlowDisk or ProblemCodes.SlowNetwork, Severity: > Severity.Info })));
         causes.AddRange(BrokerCauses.Of(snapshot, [.. snapshot.Image.Brokers.Keys]));
         foreach (var topic in produces.Refusals.GroupBy(static each => each.Topic, static each => each.Refusal).Take(NamedMax)) causes.AddRange(ProduceErrorCauses.Of(topic.Key, topic, causes));
         return causes;
@@ -71,7 +72,7 @@ internal static class ProduceCauses
             .ToList();
         if (slow.Count == 0) yield break;
         yield return new Cause(
-            Severity.Warning, "slowNetwork", "The way between brokers is slow, and each commit takes it there and back.",
+            Severity.Warning, ProblemCodes.SlowNetwork, "The way between brokers is slow, and each commit takes it there and back.",
             [.. slow.Take(NamedMax).Select(static each => $"From broker {each.From} to broker {each.Link.Broker} and back takes {Duration(each.Link.RoundTrip.GetValueOrDefault())}.")],
             "Look for a link that is full or loses packets. Over a long way, keep more requests in flight, or a majority of the replicas close together.");
     }

@@ -1,4 +1,5 @@
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
@@ -15,7 +16,7 @@ internal static class ProduceErrorCauses
     [
         .. refusals.GroupBy(static each => each.Error).Where(same => !named.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
             same.Key == ErrorCode.NotLeaderOrFollower ? Severity.Info : Severity.Warning,
-            same.Key == ErrorCode.InvalidTimestamp ? "clock" : "refused",
+            same.Key == ErrorCode.InvalidTimestamp ? ProblemCodes.Clock : "refused",
             $"Producers of {where} meet {same.Key.ProtocolName()}.",
             [.. Evidence(same, same.Key)],
             AdviceFor(same.Key))),
@@ -29,8 +30,8 @@ internal static class ProduceErrorCauses
     }
 
     private static bool Explains(Cause cause, ErrorCode error) => cause.Severity == Severity.Error && (cause.Code, error) is
-        ("underMinInSync", ErrorCode.NotEnoughReplicas) or ("diskFull", ErrorCode.KafkaStorageError) or ("noMajority" or "noElection", ErrorCode.NotLeaderOrFollower)
-        or ("slowDisk" or "stalled" or "underMinInSync", ErrorCode.RequestTimedOut);
+        (ProblemCodes.UnderMinInSync, ErrorCode.NotEnoughReplicas) or (ProblemCodes.DiskFull, ErrorCode.KafkaStorageError) or (ProblemCodes.NoMajority or ProblemCodes.NoElection, ErrorCode.NotLeaderOrFollower)
+        or (ProblemCodes.SlowDisk or ProblemCodes.Stalled or ProblemCodes.UnderMinInSync, ErrorCode.RequestTimedOut);
 
     private static string AdviceFor(ErrorCode error) => error switch
     {

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Handlers;
 
@@ -14,12 +15,7 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
 {
     private const short MetadataVersion = 12;
 
-    internal PartitionCondition Condition => Leader switch
-    {
-        null => PartitionCondition.Leaderless,
-        _ when View.InSync.Count < Partition.Assignment.CopyCount() => PartitionCondition.UnderReplicated,
-        _ => PartitionCondition.Healthy,
-    };
+    internal PartitionCondition Condition => HealthRules.ConditionOf(Leader is not null, View.InSync.Count, Partition.Assignment.CopyCount());
 
     /// <summary>Returns the state of every partition of the given topics, in order.</summary>
     internal static List<PartitionSummary> Of(ApiRequest request, IEnumerable<TopicImage> topics)
