@@ -33,9 +33,8 @@ internal sealed class AdminPeerCall(
         }
         catch (PeerCallException e)
         {
-            var isUnknownThere = e.Message.Contains(PeerCallDispatcher.Unanswered, StringComparison.Ordinal);
             throw ApiException.Of(
-                ErrorCode.BrokerNotAvailable, $"Broker {broker} does not answer", isUnknownThere ? "it is starting, or runs a release without this API." : e.Message);
+                ErrorCode.BrokerNotAvailable, $"Broker {broker} does not answer", $"{e.Message.TrimEnd('.')}. The broker may be down, starting, or running a release without this API.");
         }
     }
 }

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Shapes;
 using static RaftLog.Server.AdminApi.Explaining.Phrases;
@@ -25,13 +26,13 @@ internal static class TransactionCause
             return new Cause(Severity.Warning, Code, message, evidence, "Ask as a user who may describe all transactional ids. If nobody knows it then, it hangs.", $"raftlog txn list --topic {Word(topic)}");
         }
 
-        if (known.State.StartsWith("Prepare", StringComparison.Ordinal))
+        if (known.State is nameof(TransactionStatus.PrepareCommit) or nameof(TransactionStatus.PrepareAbort))
         {
             evidence.Add($"It is decided ({known.State}), and its marker is not written yet.");
             return new Cause(Severity.Warning, Code, message, evidence, "It ends by itself once all its partitions can be written.", $"raftlog txn describe {Word(known.Id)}");
         }
 
-        if (known.State != "Ongoing" || !known.Partitions.Contains(new TopicPartition(topic, partition.Id.Partition)))
+        if (known.State != nameof(TransactionStatus.Ongoing) || !known.Partitions.Contains(new TopicPartition(topic, partition.Id.Partition)))
         {
             evidence.Add($"Its coordinator does not have it open in this partition: the id is in the state {known.State}.");
             return new Cause(Severity.Warning, Code, message, evidence, "Unless it has ended just now, it hangs.", $"raftlog txn list --topic {Word(topic)}");
