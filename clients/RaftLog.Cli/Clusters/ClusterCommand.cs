@@ -12,7 +12,9 @@ internal sealed class ClusterCommand : Command
         Add(new ClusterRaft());
         Add(new Command("node", "Let a broker leave, or give it a vote.") { new NodeDrain(), new NodeRemove(), new NodePromote() });
         Add(new ClusterRebalance());
-        Add(new Command("moves", "Partitions on their way to other brokers.") { new MovesList(), new MovesThrottle(), new MovesCancel() });
+        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.") { new MovesList(), new MovesThrottle(), new MovesCancel() };
+        reassignments.Aliases.Add("moves");
+        Add(reassignments);
         Add(new Command("features", "What is switched on for the whole cluster.") { new FeaturesList(), new FeaturesUpgrade() });
     }
 }

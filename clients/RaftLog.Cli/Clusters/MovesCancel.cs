@@ -1,12 +1,12 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary><c>raftlog cluster moves cancel</c></summary>
+/// <summary><c>raftlog cluster reassignments cancel</c></summary>
 internal sealed class MovesCancel : Verb
 {
     private readonly Argument<string[]> _topics = Values.Names("topic", "Whose moves; by default those of all topics.", isOptional: true);
 
     public MovesCancel()
-        : base("cancel", "Have partitions that are moving stay where they came from.", "raftlog cluster moves cancel orders") => Add(_topics, NameKind.Topic);
+        : base("cancel", "Have partitions that are moving stay where they came from.", "raftlog cluster reassignments cancel orders") => Add(_topics, NameKind.Topic);
 
     internal override async Task RunAsync(Invocation run)
     {

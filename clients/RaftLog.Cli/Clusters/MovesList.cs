@@ -1,10 +1,10 @@
 namespace RaftLog.Cli.Clusters;
 
-/// <summary><c>raftlog cluster moves list</c></summary>
+/// <summary><c>raftlog cluster reassignments list</c></summary>
 internal sealed class MovesList : Verb
 {
     public MovesList()
-        : base("list", "List the partitions that are moving.", "raftlog cluster moves list") => Aliases.Add("ls");
+        : base("list", "List the partitions that are moving.", "raftlog cluster reassignments list") => Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run) =>
         run.Output.List("MoveList", ClusterRows.Moves(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)), "No partition is moving.");

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace RaftLog.Cli.Clusters;
 
-/// <summary><c>raftlog cluster moves throttle</c></summary>
+/// <summary><c>raftlog cluster reassignments throttle</c></summary>
 internal sealed class MovesThrottle : Verb
 {
     private const string Config = "leader.replication.throttled.rate";
@@ -13,8 +13,8 @@ internal sealed class MovesThrottle : Verb
         : base(
             "throttle",
             "Say how fast replicas are copied, for all brokers.\nBrokers that run lose a rate of their own. Apache Kafka heeds it only for topics that have leader.replication.throttled.replicas.",
-            "raftlog cluster moves throttle 200MiB",
-            "raftlog cluster moves throttle default") => Add(_rate);
+            "raftlog cluster reassignments throttle 200MiB",
+            "raftlog cluster reassignments throttle default") => Add(_rate);
 
     internal override async Task RunAsync(Invocation run)
     {

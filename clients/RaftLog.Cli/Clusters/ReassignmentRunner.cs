@@ -51,7 +51,7 @@ internal sealed class ReassignmentRunner
     {
         await admin.ReassignPartitionsAsync(Planned, run.Token);
         var awaited = Planned.Keys.Concat(earlier).ToHashSet();
-        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster moves list"));
+        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster reassignments list"));
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
             run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} moved");

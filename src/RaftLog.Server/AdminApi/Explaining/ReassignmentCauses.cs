@@ -7,6 +7,7 @@ using static RaftLog.Server.DisplayFormat;
 namespace RaftLog.Server.AdminApi.Explaining;
 
 /// <summary>Finds the reasons that a partition's reassignment has not completed.</summary>
+/// <remarks>Suggested commands use the alias <c>cluster moves</c>, because the CLI of release 0.1.0 has no <c>cluster reassignments</c>.</remarks>
 internal static class ReassignmentCauses
 {
     internal static IEnumerable<Cause> Of(PartitionAnalysis partition)
