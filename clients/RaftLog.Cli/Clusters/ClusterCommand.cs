@@ -4,17 +4,17 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class ClusterCommand : Command
 {
     public ClusterCommand()
-        : base("cluster", "See how the cluster is, and change what is on which broker.")
+        : base("cluster", "Inspect the cluster, and manage brokers and replica placement.")
     {
         Add(new ClusterStatus());
         Add(new ClusterHealth());
         Add(new ClusterNodes());
         Add(new ClusterRaft());
-        Add(new Command("node", "Let a broker leave, or give it a vote.") { new NodeDrain(), new NodeRemove(), new NodePromote() });
+        Add(new Command("node", "Drain or remove a broker, or make it a metadata voter.") { new NodeDrain(), new NodeRemove(), new NodePromote() });
         Add(new ClusterRebalance());
         var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.") { new MovesList(), new MovesThrottle(), new MovesCancel() };
         reassignments.Aliases.Add("moves");
         Add(reassignments);
-        Add(new Command("features", "What is switched on for the whole cluster.") { new FeaturesList(), new FeaturesUpgrade() });
+        Add(new Command("features", "List or upgrade cluster-wide feature levels.") { new FeaturesList(), new FeaturesUpgrade() });
     }
 }

@@ -5,10 +5,10 @@ internal sealed class ClusterHealth : Verb
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until nothing is wrong, as between the restarts of two brokers." };
+    private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the health check passes, for example during a rolling restart." };
 
     public ClusterHealth()
-        : base("health", "Say what is wrong, and what to do; the exit code is 1 if anything is.", "raftlog cluster health", "raftlog cluster health --wait --timeout 10m") =>
+        : base("health", "Report cluster problems and how to fix them.\nExits with 1 if there is any problem other than the early warning for low disk space.", "raftlog cluster health", "raftlog cluster health --wait --timeout 10m") =>
         Add(_wait);
 
     internal override async Task RunAsync(Invocation run)

@@ -3,14 +3,14 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster rebalance</c></summary>
 internal sealed class ClusterRebalance : Verb
 {
-    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "Spread only this topic; may be given several times.", Values.NotEmpty);
-    private readonly Option<int?> _replicas = Values.Number("--replicas", "Give each partition of these topics so many replicas.", 1, short.MaxValue, "-r");
-    private readonly Option<bool> _leadersOnly = new("--leaders-only") { Description = "Spread only the leaders, and copy nothing." };
+    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "Rebalance only this topic; can be repeated.", Values.NotEmpty);
+    private readonly Option<int?> _replicas = Values.Number("--replicas", "Set the replication factor of these topics.", 1, short.MaxValue, "-r");
+    private readonly Option<bool> _leadersOnly = new("--leaders-only") { Description = "Rebalance only leaders, without copying data." };
 
     public ClusterRebalance()
         : base(
             "rebalance",
-            "Spread replicas and leaders evenly over the brokers, and wait for that.",
+            "Spread replicas and leaders evenly over the brokers, and wait for completion.",
             "raftlog cluster rebalance --topic orders --replicas 3",
             "raftlog cluster rebalance --leaders-only --dry-run")
     {
@@ -23,7 +23,7 @@ internal sealed class ClusterRebalance : Verb
     {
         var (topics, replicas) = (run.Get(_topics), run.Get(_replicas));
         if (replicas is not null && topics.Length == 0) throw run.WrongUse("--replicas needs a --topic.");
-        if (replicas is not null && run.Get(_leadersOnly)) throw run.WrongUse("--replicas does not go with --leaders-only.");
+        if (replicas is not null && run.Get(_leadersOnly)) throw run.WrongUse("--replicas cannot be combined with --leaders-only.");
         var admin = (await run.ConnectAsync()).Admin;
         foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
         var survey = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
@@ -31,7 +31,7 @@ internal sealed class ClusterRebalance : Verb
 
         // With a broker down, the plan could remove live replicas and rely on offline ones.
         if (survey.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
-            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {down.Id} is down.", $"Start it, or let it leave: raftlog cluster node drain {down.Id}");
+            throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {down.Id} is down.", $"Start the broker, or drain it: raftlog cluster node drain {down.Id}");
 
         var partitions = survey.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
         var placement = new Placement(survey.Running, partitions.Select(p => (p.Name, survey.HomeOf(p.Name, p.State))));
@@ -47,14 +47,14 @@ internal sealed class ClusterRebalance : Verb
         var row = new Row { { "leaderChanges", misled.Count }, { "moves", relocation.Table } };
         if (planned.Count + moving.Count + misled.Count == 0)
         {
-            await run.ApplyAsync("ClusterRebalance", new Change("move nothing: all is spread evenly", "All is spread evenly already.", row, static () => Task.CompletedTask));
+            await run.ApplyAsync("ClusterRebalance", new Change("change nothing: replicas and leaders are already balanced", "Replicas and leaders are already balanced.", row, static () => Task.CompletedTask));
             return;
         }
 
         var leaders = DisplayFormat.Count(misled.Count, "leader");
         await run.ConfirmAndApplyAsync("ClusterRebalance", new Change(
-            $"move {relocation.Summary}, and change {leaders}",
-            $"Moved {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
+            $"reassign {relocation.Summary}, and change {leaders}",
+            $"Reassigned {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
             row,
             async () =>
             {

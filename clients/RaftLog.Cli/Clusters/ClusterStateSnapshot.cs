@@ -49,7 +49,7 @@ internal sealed record ClusterStateSnapshot(
 
     /// <exception cref="CliException">The cluster has no such broker.</exception>
     internal BrokerDescription BrokerOf(int id) => Cluster.Brokers.FirstOrDefault(broker => broker.Id == id) ?? throw new CliException(
-        ExitCode.NotFound, $"There is no broker {id}.", $"The cluster has {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.", "raftlog cluster nodes");
+        ExitCode.NotFound, $"There is no broker {id}.", $"The broker ids are {string.Join(", ", Cluster.Brokers.Select(static broker => broker.Id))}.", "raftlog cluster nodes");
 
     /// <summary>Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.</summary>
     /// <exception cref="CliException">The metadata has no leader.</exception>
@@ -70,8 +70,8 @@ internal sealed record ClusterStateSnapshot(
         throw new CliException(
             ExitCode.NotAuthorized,
             "Nothing was changed.",
-            $"The brokers hold {DisplayFormat.Count(hidden, "topic")} that you may not see, or a topic was just created or deleted.",
-            "Run it as a user who may describe all topics.");
+            $"The brokers hold {DisplayFormat.Count(hidden, "topic")} that you are not authorized to describe, or a topic was just created or deleted.",
+            "Run the command as a user with Describe on all topics.");
     }
 
     private static async Task<T?> IfAnsweredAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)

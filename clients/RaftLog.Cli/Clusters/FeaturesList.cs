@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class FeaturesList : Verb
 {
     public FeaturesList()
-        : base("list", "List the features with the level in force, and those that a broker can run.", "raftlog cluster features list") => Aliases.Add("ls");
+        : base("list", "List the features with their finalized and supported levels.", "raftlog cluster features list") => Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run) =>
         run.Output.List("FeatureList", ClusterRows.Features(await (await run.ConnectAsync()).Admin.DescribeFeaturesAsync(run.Token)), "The cluster has no features.");

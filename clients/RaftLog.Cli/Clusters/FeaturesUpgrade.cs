@@ -8,7 +8,7 @@ internal sealed class FeaturesUpgrade : Verb
     public FeaturesUpgrade()
         : base(
             "upgrade",
-            "Raise features, once all brokers run a release that has them.",
+            "Upgrade feature levels, once all brokers run a release that supports them.",
             "raftlog cluster features upgrade group.version",
             "raftlog cluster features upgrade transaction.version=2 --dry-run") => Add(_features);
 
@@ -29,15 +29,15 @@ internal sealed class FeaturesUpgrade : Verb
         var raised = levels.Where(level => level.Value > features[level.Key].Level).ToDictionary();
         if (raised.Count == 0)
         {
-            run.Output.List("FeatureUpgrade", [], "The cluster is there already.");
+            run.Output.List("FeatureUpgrade", [], "The features are already at the requested levels.");
             return;
         }
 
         var what = DisplayFormat.Count(raised.Count, "feature");
         var rows = raised.Select(level => new Row { { "name", level.Key }, { "from", features[level.Key].Level }, { "to", level.Value } });
         await run.ConfirmAndApplyAsync("FeatureUpgrade", new Change(
-            $"raise {what}, after which brokers of older releases may be refused",
-            $"Raised {what}.",
+            $"upgrade {what}, after which brokers of older releases may be rejected",
+            $"Upgraded {what}.",
             new Row { { "features", Cell.Table(rows) } },
             () => admin.UpgradeFeaturesAsync(raised, ct: run.Token)));
     }

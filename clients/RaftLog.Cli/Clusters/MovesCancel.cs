@@ -3,10 +3,10 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster reassignments cancel</c></summary>
 internal sealed class MovesCancel : Verb
 {
-    private readonly Argument<string[]> _topics = Values.Names("topic", "Whose moves; by default those of all topics.", isOptional: true);
+    private readonly Argument<string[]> _topics = Values.Names("topic", "The topics whose reassignments to cancel; all topics by default.", isOptional: true);
 
     public MovesCancel()
-        : base("cancel", "Have partitions that are moving stay where they came from.", "raftlog cluster reassignments cancel orders") => Add(_topics, NameKind.Topic);
+        : base("cancel", "Cancel ongoing reassignments, and keep the original replicas.", "raftlog cluster reassignments cancel orders") => Add(_topics, NameKind.Topic);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -15,13 +15,13 @@ internal sealed class MovesCancel : Verb
         foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
         if (moves.Count == 0)
         {
-            run.Output.List("MoveCancel", [], "There is no move to cancel.");
+            run.Output.List("MoveCancel", [], "There is no reassignment to cancel.");
             return;
         }
 
-        var what = DisplayFormat.Count(moves.Count, "move");
+        var what = DisplayFormat.Count(moves.Count, "reassignment");
         await run.ConfirmAndApplyAsync("MoveCancel", new Change(
-            $"cancel {what}, and throw away what was copied",
+            $"cancel {what}, and discard the data copied so far",
             $"Cancelled {what}.",
             new Row { { "moves", Cell.Table(ClusterRows.Moves(moves)) } },
             async () =>

@@ -4,8 +4,8 @@ namespace RaftLog.Cli.Clusters;
 internal sealed class MovesList : Verb
 {
     public MovesList()
-        : base("list", "List the partitions that are moving.", "raftlog cluster reassignments list") => Aliases.Add("ls");
+        : base("list", "List ongoing partition reassignments.", "raftlog cluster reassignments list") => Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run) =>
-        run.Output.List("MoveList", ClusterRows.Moves(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)), "No partition is moving.");
+        run.Output.List("MoveList", ClusterRows.Moves(await (await run.ConnectAsync()).Admin.ListReassignmentsAsync(run.Token)), "No reassignments are in progress.");
 }

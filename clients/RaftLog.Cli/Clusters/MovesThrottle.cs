@@ -12,7 +12,7 @@ internal sealed class MovesThrottle : Verb
     public MovesThrottle()
         : base(
             "throttle",
-            "Say how fast replicas are copied, for all brokers.\nBrokers that run lose a rate of their own. Apache Kafka heeds it only for topics that have leader.replication.throttled.replicas.",
+            "Set the cluster-wide replication throttle for reassignments.\nClears per-broker overrides on running brokers. Apache Kafka applies the throttle only to topics that have leader.replication.throttled.replicas.",
             "raftlog cluster reassignments throttle 200MiB",
             "raftlog cluster reassignments throttle default") => Add(_rate);
 
@@ -21,10 +21,10 @@ internal sealed class MovesThrottle : Verb
         var admin = (await run.ConnectAsync()).Admin;
         long? rate = run.Get(_rate) is > 0 and var given ? given : null;
         var brokers = (await admin.DescribeClusterAsync(run.Token)).Brokers;
-        var words = rate is { } bytes ? $"{DisplayFormat.Bytes(bytes)} a second" : "its default";
+        var words = rate is { } bytes ? $"{DisplayFormat.Bytes(bytes)}/s" : "its default";
         await run.ApplyAsync("MoveThrottle", new Change(
-            $"set the throttle of moves to {words}",
-            $"The throttle of moves is {words}.",
+            $"set the reassignment throttle to {words}",
+            $"The reassignment throttle is {words}.",
             new Row { { "perSecondBytes", Cell.Bytes(rate) } },
             async () =>
             {

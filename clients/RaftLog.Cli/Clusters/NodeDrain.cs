@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster node drain</c></summary>
 internal sealed class NodeDrain() : NodeVerb(
     "drain",
-    "Move all replicas and the vote off a broker that is to leave, and wait for that.\nThe broker may be down. One that is only restarted needs no draining.",
+    "Reassign a broker's replicas and remove it from the metadata voters.\nWaits for completion. The broker may be down. A restart does not require draining.",
     "raftlog cluster node drain 4")
 {
     protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker)
@@ -17,12 +17,12 @@ internal sealed class NodeDrain() : NodeVerb(
         var leaving = survey.Partitions.Where(p => p.State.Replicas.Contains(id)).Select(static p => p.Name).ToList();
 
         // A new broker is indistinguishable from one that was just drained.
-        run.Terminal.Note(relocation.EmptyTargets.Select(static target => $"Broker {target} has no replicas, and is to get some. If it leaves, too, stop it first."));
+        run.Terminal.Note(relocation.EmptyTargets.Select(static target => $"Broker {target} has no replicas and will receive some. If you plan to remove it too, stop it first."));
 
-        var moving = relocation.Moves.Count > 0 ? $"move {relocation.Summary}" : leaving.Count > 0 ? "wait for the moves that have begun" : "move nothing";
+        var moving = relocation.Moves.Count > 0 ? $"reassign {relocation.Summary}" : leaving.Count > 0 ? "wait for the ongoing reassignments" : "reassign nothing";
         var change = new Change(
             $"drain broker {id}: {moving}{(vote is null ? "" : $", and {vote.Plan}")}",
-            run.Advise($"Broker {id} is drained. {(broker.IsFenced ? "Now" : "Stop it, and then")}: raftlog cluster node remove {id}"),
+            run.Advise($"Broker {id} is drained. {(broker.IsFenced ? "Now run" : "Stop it, then run")}: raftlog cluster node remove {id}"),
             new Row { { "broker", id }, { "vote", vote?.ToRow() }, { "moves", relocation.Table } },
             async () =>
             {

@@ -1,7 +1,7 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster node remove</c></summary>
-internal sealed class NodeRemove() : NodeVerb("remove", "Have the cluster forget a broker that is drained and stopped.", "raftlog cluster node remove 4")
+internal sealed class NodeRemove() : NodeVerb("remove", "Unregister a broker that is drained and stopped.", "raftlog cluster node remove 4")
 {
     protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker)
     {
@@ -9,13 +9,13 @@ internal sealed class NodeRemove() : NodeVerb("remove", "Have the cluster forget
         if (survey.Partitions.Count(p => p.State.Replicas.Contains(id)) is > 0 and var replicas)
             throw new CliException(ExitCode.Conflict, $"Broker {id} was not removed.", $"It has {DisplayFormat.Count(replicas, "replica")}.", $"raftlog cluster node drain {id}");
         if (!broker.IsFenced)
-            throw new CliException(ExitCode.Conflict, $"Broker {id} was not removed.", "It runs, or did until a few seconds ago.", "Stop it, and run the command again.");
+            throw new CliException(ExitCode.Conflict, $"Broker {id} was not removed.", "The broker is running, or stopped only a few seconds ago.", "Stop it, and run the command again.");
         survey.RequireAllTopics();
         var vote = await VoterPlanner.PlanAsync(admin, survey, id, run.Token);
 
         var change = new Change(
             $"remove broker {id} from the cluster{(vote is null ? "" : $", and {vote.Plan}")}",
-            $"Removed broker {id}. If the others have it in cluster.seeds, take it out there.",
+            $"Removed broker {id}. If other brokers list it in cluster.seeds, remove it there.",
             new Row { { "broker", id }, { "vote", vote?.ToRow() } },
             async () =>
             {

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary>Base class for commands that change one broker's role in the cluster.</summary>
 internal abstract class NodeVerb : Verb
 {
-    private readonly Argument<int> _broker = Values.One("broker", "The broker's number.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
+    private readonly Argument<int> _broker = Values.One("broker", "The broker id.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
 
     protected NodeVerb(string name, string description, params string[] examples)
         : base(name, description, examples) => Add(_broker);

@@ -115,8 +115,8 @@ internal sealed class Placement
             : throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
-                $"Partition {slot.Name} is to have {DisplayFormat.Count(others.Count + 1, "replica")}, and no running broker is left for one of them.",
-                others.Count == 0 ? "Start another broker." : $"Start another broker, or keep fewer: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {others.Count}");
+                $"Partition {slot.Name} needs {DisplayFormat.Count(others.Count + 1, "replica")}, but too few running brokers are available.",
+                others.Count == 0 ? "Start another broker." : $"Start another broker, or lower the replication factor: raftlog cluster rebalance --topic {slot.Name.Topic} --replicas {others.Count}");
     }
 
     /// <summary>Counts the other replicas in a broker's rack.</summary>

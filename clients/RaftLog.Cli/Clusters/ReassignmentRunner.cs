@@ -51,10 +51,10 @@ internal sealed class ReassignmentRunner
     {
         await admin.ReassignPartitionsAsync(Planned, run.Token);
         var awaited = Planned.Keys.Concat(earlier).ToHashSet();
-        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The moves go on if you stop this command. To see them: raftlog cluster reassignments list"));
+        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The reassignments continue if you stop this command. To see them: raftlog cluster reassignments list"));
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
-            run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} moved");
+            run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} reassigned");
             await Task.Delay(LookInterval, run.Token);
         }
 
@@ -62,7 +62,7 @@ internal sealed class ReassignmentRunner
         while (FindStray(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } stray)
         {
             if (Stopwatch.GetElapsedTime(ended) > HearsayMax)
-                throw new CliException(ExitCode.Conflict, $"Partition {stray} is not where it was to go.", "Somebody has cancelled or changed its move.", "Run the command again.");
+                throw new CliException(ExitCode.Conflict, $"Partition {stray} is not on its target brokers.", "Another client cancelled or changed its reassignment.", "Run the command again.");
             await Task.Delay(LookInterval, run.Token);
         }
     }

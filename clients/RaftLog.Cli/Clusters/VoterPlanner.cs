@@ -33,7 +33,7 @@ internal static class VoterPlanner
         return fit > staying.Count / 2 ? new VoterRemovalPlan(leaving, heir, staying.Count) : throw new CliException(
             ExitCode.Conflict,
             "Nothing was changed.",
-            $"Without broker {broker} the metadata would have {DisplayFormat.Count(staying.Count, "voter")}, of which {fit} keep up: that is no majority.",
+            $"Without broker {broker} the metadata quorum would have {DisplayFormat.Count(staying.Count, "voter")}, with {fit} caught up, which is not a majority.",
             "Start the voters that are missing, or another broker. See: raftlog cluster raft");
 
         bool IsFit(QuorumMember member) => KeepsUp(quorum, member) && survey.Running.Any(running => running.Id == member.Id);

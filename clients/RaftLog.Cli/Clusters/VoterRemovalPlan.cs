@@ -7,7 +7,7 @@ namespace RaftLog.Cli.Clusters;
 internal sealed record VoterRemovalPlan(QuorumMember Leaving, QuorumMember? Heir, int Voters)
 {
     /// <summary>The description used in the plan of a <see cref="Change"/>.</summary>
-    internal string Plan => Heir is null ? $"take its vote on the metadata, which leaves {DisplayFormat.Count(Voters, "voter")}" : $"give its vote on the metadata to broker {Heir.Id}";
+    internal string Plan => Heir is null ? $"remove it from the metadata quorum, which leaves {DisplayFormat.Count(Voters, "voter")}" : $"replace it as a metadata voter with broker {Heir.Id}";
 
     internal Row ToRow() => new() { { "heir", Heir?.Id }, { "voters", Voters } };
 

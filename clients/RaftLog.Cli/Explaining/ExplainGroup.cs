@@ -14,8 +14,8 @@ internal sealed class ExplainGroup : ExplainVerb<PositionTrend>
     public ExplainGroup()
         : base(
             "group",
-            "Say why a consumer group lags.\nThe table has the 12 partitions with the largest lag; -o wide shows all.",
-            "longer than its consumers take between two commits. 10s by default.",
+            "Diagnose why a consumer group lags.\nThe table has the 12 partitions with the largest lag; -o wide shows all.",
+            "must exceed the consumers' commit interval. 10s by default.",
             "raftlog explain group billing") => Add(_group, NameKind.Group);
 
     protected override string Kind => "GroupExplanation";

@@ -8,12 +8,12 @@ namespace RaftLog.Cli.Explaining;
 /// <summary><c>raftlog explain partition</c></summary>
 internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
 {
-    private readonly Argument<TopicPartition> _partition = Values.One("partition", "The topic, a slash, and the partition's number.", Parse);
+    private readonly Argument<TopicPartition> _partition = Values.One("partition", "The partition, as TOPIC/NUMBER.", Parse);
 
     public ExplainPartition()
         : base(
             "partition",
-            "Say why a partition has no leader, refuses produces, keeps readers waiting, or does not finish its move.",
+            "Diagnose a missing leader, rejected writes, blocked consumers or a stalled reassignment.",
             "2s by default.",
             "raftlog explain partition orders/2") => Add(_partition, NameKind.Topic);
 
@@ -38,5 +38,5 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
     private static TopicPartition Parse(string text) =>
         text.Split('/') is [{ Length: > 0 } topic, var number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
             ? new TopicPartition(topic, partition)
-            : throw new FormatException("a topic and a partition's number, such as orders/0");
+            : throw new FormatException("a topic and a partition number, such as orders/0");
 }

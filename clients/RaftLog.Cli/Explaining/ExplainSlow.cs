@@ -7,12 +7,12 @@ namespace RaftLog.Cli.Explaining;
 /// <summary><c>raftlog explain slow</c></summary>
 internal sealed class ExplainSlow : ExplainVerb<ProduceTime>
 {
-    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Only produces to this topic.", "-t");
+    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Sample only produce requests to this topic.", "-t");
 
     public ExplainSlow()
         : base(
             "slow",
-            "Say where produces spend their time: queue, disk, followers or throttle.\nIt watches those that come meanwhile, and writes nothing itself.",
+            "Break down produce latency: queue, disk, followers or throttle.\nSamples live produce requests, and writes no records.",
             "2s by default.",
             "raftlog explain slow",
             "raftlog explain slow --topic orders") => Add(_topic, NameKind.Topic);

@@ -18,7 +18,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
     /// <param name="examples">Examples shown in the help.</param>
     protected ExplainVerb(string name, string description, string watchHelp, params string[] examples)
         : base(name, description, examples) =>
-        Add(_watch = Values.Of<TimeSpan?>("--for", "DURATION", $"How long to watch; {watchHelp}", static text => ParseWatch(text)));
+        Add(_watch = Values.Of<TimeSpan?>("--for", "DURATION", $"The sampling time; {watchHelp}", static text => ParseWatch(text)));
 
     /// <summary>The <c>kind</c> that identifies the result in machine-readable output.</summary>
     protected abstract string Kind { get; }
@@ -29,7 +29,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
     {
         var (path, watch) = (PathOf(run), run.Get(_watch));
         if (watch is { } time) path += string.Create(CultureInfo.InvariantCulture, $"{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}watchMs={(long)time.TotalMilliseconds}");
-        if (run.CliEnvironment.IsErrorTerminal) run.Terminal.Note("Watching the brokers...");
+        if (run.CliEnvironment.IsErrorTerminal) run.Terminal.Note("Sampling the brokers...");
         var explanation = await AdminApiCall.GetAsync(run, $"explain/{path}", Shape, watch.GetValueOrDefault());
         var causes = explanation.Causes
             .Select(cause => cause with { Advice = run.Advise(cause.Advice), Command = cause.Command is { } command ? run.Advise(command) : null })
@@ -48,7 +48,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
         if (!run.Output.IsForPeople) return;
         if (NamesOnlyEndpoint(run) && causes.Exists(static cause => cause.Command is not null))
             run.Terminal.Note($"These commands go to {run.Connection.Settings.BootstrapServers}. If that is not the cluster of --admin-url, add -b.");
-        foreach (var gap in explanation.Missing) run.Terminal.Note($"This is not everything. {gap.Reason}");
+        foreach (var gap in explanation.Missing) run.Terminal.Note($"The result is incomplete. {gap.Reason}");
     }
 
     /// <summary>Converts an API duration to an output cell.</summary>
@@ -73,7 +73,7 @@ internal abstract class ExplainVerb<TFigures> : Verb
         run.Tree.Connection is var options && run.Has(options.AdminUrl.Option) && !run.Has(options.BootstrapServers.Option) && !run.Has(options.Profile);
 
     private static TimeSpan ParseWatch(string text) =>
-        Values.ParseDuration(text) is var time && time >= WatchMin && time <= WatchMax ? time : throw new FormatException("a time from 100ms to 2m");
+        Values.ParseDuration(text) is var time && time >= WatchMin && time <= WatchMax ? time : throw new FormatException("a duration from 100ms to 2m");
 
     private static Row RowOf(Cause cause) => new()
     {

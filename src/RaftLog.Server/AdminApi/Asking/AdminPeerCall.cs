@@ -29,12 +29,12 @@ internal sealed class AdminPeerCall(
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw ApiException.Of(ErrorCode.RequestTimedOut, $"Broker {broker} does not answer", $"nothing came within {(int)patience.TotalSeconds} s.");
+            throw ApiException.Of(ErrorCode.RequestTimedOut, $"Broker {broker} did not respond", $"the request timed out after {(int)patience.TotalSeconds} s.");
         }
         catch (PeerCallException e)
         {
             throw ApiException.Of(
-                ErrorCode.BrokerNotAvailable, $"Broker {broker} does not answer", $"{e.Message.TrimEnd('.')}. The broker may be down, starting, or running a release without this API.");
+                ErrorCode.BrokerNotAvailable, $"Broker {broker} did not respond", $"{e.Message.TrimEnd('.')}. The broker may be down, starting, or running a release without this API.");
         }
     }
 }

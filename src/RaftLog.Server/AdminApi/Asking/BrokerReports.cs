@@ -50,13 +50,13 @@ internal sealed class BrokerReports
         }
         catch (JsonException)
         {
-            return new Gap(broker.Id.Value, $"Broker {broker.Id} answers in a way that this release cannot read. Ask that broker.");
+            return new Gap(broker.Id.Value, $"Broker {broker.Id} sent a response that this release cannot parse. Query that broker's admin API directly.");
         }
     }
 
     private async Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> call)
     {
-        var question = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest) ?? throw new InvalidDataException("A question that is null.");
+        var question = JsonSerializer.Deserialize(call.Span, ApiJson.Default.BrokerReportRequest) ?? throw new InvalidDataException("The request is null.");
         return JsonSerializer.SerializeToUtf8Bytes(await _reporter.ReportAsync(question), ApiJson.Default.BrokerReport);
     }
 }

@@ -84,14 +84,14 @@ internal sealed class ClientCalls
         }
         catch (MessageNotEncodableException e)
         {
-            throw ApiException.Invalid($"Kafka's protocol cannot carry this: {e.Message}");
+            throw ApiException.Invalid($"The request cannot be encoded in the Kafka protocol: {e.Message}");
         }
     }
 
     private async Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> call)
     {
         var (client, header, request) = ForwardedRequest.Read(call);
-        if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not served here.");
+        if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
         var slot = new Slot();
         var context = new RequestContext(slot, client, header, _services.Time);
         if (_services.Quotas.AreSet) _services.Quotas.Received(context, call.Length);
@@ -100,7 +100,7 @@ internal sealed class ClientCalls
         ReadOnlyMemory<byte> answer;
         try
         {
-            answer = ForwardedRequest.WriteAnswer(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} has no answer."));
+            answer = ForwardedRequest.WriteAnswer(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response."));
         }
         finally
         {

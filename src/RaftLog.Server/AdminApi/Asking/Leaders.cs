@@ -39,7 +39,7 @@ internal static class Leaders
                 foreach (var row in await rows)
                 {
                     if (row.ErrorCode == ErrorCode.None) offsets[row.PartitionIndex] = row.Offset;
-                    else Fail(leader, ApiException.Of(row.ErrorCode, $"The offsets of {topic.Name}/{row.PartitionIndex} are not known"));
+                    else Fail(leader, ApiException.Of(row.ErrorCode, $"The offsets of {topic.Name}/{row.PartitionIndex} could not be listed"));
                 }
             }
             catch (ApiException e)
@@ -67,5 +67,5 @@ internal static class Leaders
     }
 
     private static ApiException NoLeader(string partitions) =>
-        ApiException.Of(ErrorCode.LeaderNotAvailable, $"There is no leader for {partitions}", "an election takes a moment, and a majority of the replicas.");
+        ApiException.Of(ErrorCode.LeaderNotAvailable, $"There is no leader for {partitions}", "an election is in progress, or a majority of the replicas is unavailable.");
 }

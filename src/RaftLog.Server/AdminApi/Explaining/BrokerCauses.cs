@@ -30,9 +30,9 @@ internal static class BrokerCauses
     internal static Cause DiskFull(int broker, DiskUse disk, Severity severity, IEnumerable<string> more)
     {
         List<string> evidence = disk is { FreeBytes: { } free, TotalBytes: { } total }
-            ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produces are refused below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas take {Bytes(disk.LogBytes)}."]
+            ? [$"{Bytes(free)} of {Bytes(total)} are free at {disk.Path}, and produce requests are rejected below {Bytes(disk.ReserveBytes)} (storage.minFreeDisk). Replicas use {Bytes(disk.LogBytes)}."]
             : [];
-        if (disk.Largest.Count > 0) evidence.Add($"The largest: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
+        if (disk.Largest.Count > 0) evidence.Add($"Largest replicas: {List(disk.Largest.Take(3).Select(static size => $"{size.Topic}/{size.Partition} ({Bytes(size.Bytes)})"))}.");
         return HealthRules.DiskFull(broker).ToCause([.. evidence, .. more], "raftlog topic list") with { Severity = severity };
     }
 
@@ -47,13 +47,13 @@ internal static class BrokerCauses
         // Any disk has an occasional slow fsync, so use a higher threshold when there are few samples.
         var isSlow = watch.MeanSync >= (watch.Syncs.Count >= SyncsMin ? Long : Long * 10);
         if (!isSlow && !isStalled) return null;
-        List<string> evidence = isStalled ? [$"Records have waited for it for all of {Duration(snapshot.Duration)}."] : [];
-        if (watch.MeanSync is { } mean) evidence.Add($"A sync takes {Duration(mean)} there, over {Count(watch.Syncs.Count, "sync")}.");
+        List<string> evidence = isStalled ? [$"Records waited for the disk for the entire {Duration(snapshot.Duration)}."] : [];
+        if (watch.MeanSync is { } mean) evidence.Add($"Mean fsync latency is {Duration(mean)} over {Count(watch.Syncs.Count, "fsync")}.");
         var others = snapshot.Watches.Where(other => other.Key != broker && other.Value.MeanSync is not null).ToList();
-        if (others.Count > 0) evidence.Add($"Elsewhere it takes {List(others.Select(static other => $"{Duration(other.Value.MeanSync.GetValueOrDefault())} on broker {other.Key}"))}.");
+        if (others.Count > 0) evidence.Add($"For comparison, an fsync takes {List(others.Select(static other => $"{Duration(other.Value.MeanSync.GetValueOrDefault())} on broker {other.Key}"))}.");
         return new Cause(
             Severity.Warning, ProblemCodes.SlowDisk, $"The disk of broker {broker} is slow.", evidence,
-            $"Look at the device of {watch.Disk.Path} on that machine: who else uses it, whether a volume has used up its IOPS, whether it is failing.", "iostat -x 1", broker);
+            $"Check the device that holds {watch.Disk.Path} for competing I/O, an exhausted IOPS limit, or hardware failure.", "iostat -x 1", broker);
     }
 
     private static Cause? Absence(DiagnosticSnapshot snapshot, int broker)
@@ -62,12 +62,12 @@ internal static class BrokerCauses
         var links = snapshot.LinksTo(broker).ToList();
         List<string> evidence = [.. links.Where(static each => !each.Link.IsUp).GroupBy(static each => each.Link.Failure, static each => each.From)
             .Select(static same => Ended($"{Capital(Brokers(same))} cannot reach it{(same.Key is null ? "" : $": {same.Key}")}"))];
-        if (snapshot.IsFenced(broker)) evidence.Add("The controller does not hear it, and has fenced it.");
+        if (snapshot.IsFenced(broker)) evidence.Add("The controller has fenced the broker, because it receives no heartbeats from it.");
         if (links.Exists(static each => each.Link.IsCertificateRefused)) return Distrust(broker, evidence);
         if (broker != snapshot.Self && !links.Exists(static each => each.Link.IsUp))
             return HealthRules.BrokerDown(broker).ToCause(evidence, "raftlog cluster nodes");
 
-        return HealthRules.BrokerUnresponsive(broker, $"Broker {broker} runs, and does not answer.")
+        return HealthRules.BrokerUnresponsive(broker, $"Broker {broker} is running but did not respond.")
             .ToCause([.. snapshot.Missing.Where(gap => gap.Broker == broker).Select(static gap => Ended(gap.Reason)), .. evidence]);
     }
 
@@ -79,14 +79,14 @@ internal static class BrokerCauses
         {
             string[] evidence = link.Failure is { } failure ? [Ended($"Broker {from} cannot reach broker {broker}: {failure}")] : [];
             yield return link.IsCertificateRefused ? Distrust(broker, evidence) : new Cause(
-                Severity.Warning, "linkDown", $"{Capital(Brokers([from, broker]))} both run, and do not reach each other.", evidence,
-                "Look at the network and the firewalls between the two, and at the addresses of cluster.listener.");
+                Severity.Warning, "linkDown", $"{Capital(Brokers([from, broker]))} are running but cannot reach each other.", evidence,
+                "Check the network and firewalls between the two brokers, and the addresses in cluster.listener.");
         }
     }
 
     private static Cause Distrust(int broker, IReadOnlyList<string> evidence) => new(
-        Severity.Warning, "certificate", $"Broker {broker} is shut out, because of a certificate.", evidence,
-        $"Give it a valid certificate of the cluster's authority, in the files of {PeerSection}, and check the clocks. No restart is needed.", Broker: broker);
+        Severity.Warning, "certificate", $"Broker {broker} is disconnected from its peers, because a TLS certificate was rejected.", evidence,
+        $"Install a valid certificate from the cluster's CA in the files configured under {PeerSection}, and check the clocks. No restart is needed.", Broker: broker);
 
     private static IEnumerable<Cause> Certificates(DiagnosticSnapshot snapshot, int broker)
     {
@@ -95,9 +95,9 @@ internal static class BrokerCauses
         {
             var who = section == PeerSection ? "other brokers" : "clients";
             yield return new Cause(
-                Severity.Error, "certificate", $"The certificate of broker {broker} for {who} has expired: they refuse new connections.",
-                [$"That of {section} was good until {Time(end)}, and the broker's clock shows {Time(watch.Clock)}."],
-                $"Put a renewed certificate into the files of {section}. No restart is needed.", Broker: broker);
+                Severity.Error, "certificate", $"The certificate of broker {broker} for {who} has expired: new TLS connections fail.",
+                [$"The certificate in {section} expired at {Time(end)}, and the broker's clock shows {Time(watch.Clock)}."],
+                $"Install a renewed certificate in the files configured under {section}. No restart is needed.", Broker: broker);
         }
     }
 
@@ -109,12 +109,12 @@ internal static class BrokerCauses
         if (ahead.Duration() > BrokerClocks.DifferenceMax)
         {
             yield return HealthRules.UnreliableClock(broker, $"The clock of broker {broker} is {(ahead > TimeSpan.Zero ? "ahead of" : "behind")} that of broker {usual}.")
-                .ToCause([$"It shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."]);
+                .ToCause([$"The clock shows {Time(watch.Clock)}, which is off by {Duration(ahead.Duration())}."]);
         }
         else if (!watch.IsClockSteady)
         {
-            yield return HealthRules.UnreliableClock(broker, $"The clock of broker {broker} has jumped, or its machine has slept.")
-                .ToCause(["It deletes nothing by age until its clock has been steady for 10 minutes, or for a day after a leap of more than a day."]);
+            yield return HealthRules.UnreliableClock(broker, $"The clock of broker {broker} has jumped, or its host was suspended.")
+                .ToCause(["Time-based retention is paused until the clock has been stable for 10 minutes, or for a day after a forward jump of more than a day."]);
         }
     }
 }

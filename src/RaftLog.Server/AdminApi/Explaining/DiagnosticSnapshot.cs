@@ -58,7 +58,7 @@ internal sealed class DiagnosticSnapshot(MetadataImage image, ObservationRequest
         foreach (var report in reports)
         {
             if (report.Watch is { } watch) watches[report.Broker] = watch;
-            else missing.Add(new Gap(report.Broker, $"Broker {report.Broker} does not watch: {TrafficTaps.OpenMax} others have asked it to, or it runs a release that cannot."));
+            else missing.Add(new Gap(report.Broker, $"Broker {report.Broker} returned no sample: it is already running the maximum of {TrafficTaps.OpenMax} samples, or its release does not support explain."));
         }
 
         var snapshot = new DiagnosticSnapshot(request.Services.Image, question, watches)

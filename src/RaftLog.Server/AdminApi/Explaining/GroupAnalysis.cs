@@ -35,15 +35,15 @@ internal sealed class GroupAnalysis
     internal string Answer(List<Cause> causes)
     {
         var name = $"Group '{Group.Id}'";
-        if (Positions.Count == 0) return $"{name} has {Count(Group.Members.Count, "member")}, and neither offsets nor partitions that you may see.";
+        if (Positions.Count == 0) return $"{name} has {Count(Group.Members.Count, "member")}, and no committed offsets or assigned partitions that you are authorized to describe.";
         var (lag, read, written) = (Positions.Sum(static each => each.Lag), Positions.Sum(static each => each.Read), Positions.Sum(static each => each.Written));
-        var rates = $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records a second, and {Number(written)} were written.";
+        var rates = $"In {Duration(Snapshot.Duration)} it committed {Number(read)} records/s, while producers wrote {Number(written)} records/s.";
         var behind = Positions.Count(static each => each.Progress is not (Progress.KeepsUp or Progress.Unknown or Progress.NeverCommitted));
-        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted) is > 0 and var count ? $" The lag is not known in {Count(count, "partition")}." : "";
+        var unknown = Positions.Count(static each => each.Progress is Progress.Unknown or Progress.NeverCommitted) is > 0 and var count ? $" The lag is unknown in {Count(count, "partition")}." : "";
         if (behind > 0) return $"{name} is behind in {behind} of {Count(Positions.Count, "partition")}, with a lag of {RecordCount(lag)}. {rates}{unknown}";
-        if (unknown.Length > 0) return $"{name} is not seen to be behind, with a lag of {RecordCount(lag)}.{unknown}";
-        if (written > 0) return $"{name} keeps up, with a lag of {RecordCount(lag)}. {rates}";
-        return $"{name} has read all there is.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that no consumer is given, such as the markers of transactions." : "")}";
+        if (unknown.Length > 0) return $"{name} does not appear to be behind, with a lag of {RecordCount(lag)}.{unknown}";
+        if (written > 0) return $"{name} is keeping up, with a lag of {RecordCount(lag)}. {rates}";
+        return $"{name} has consumed all records.{(lag > 0 && causes.Count == 0 ? $" Its lag of {lag} counts offsets that consumers never receive, such as transaction markers." : "")}";
     }
 
     private static bool IsSettled(GroupDetail group) => group.State is "Stable" or "Empty";

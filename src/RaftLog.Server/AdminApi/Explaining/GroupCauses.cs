@@ -35,12 +35,12 @@ internal static class GroupCauses
         if (!causes.Exists(static cause => cause.Severity == Severity.Error))
         {
             causes.Insert(0, new Cause(
-                isBack ? Severity.Info : Severity.Error, "noCoordinator", "Its coordinator did not answer.", [Ended(problem.Message)], "A new coordinator takes a moment to load its groups: ask again."));
+                isBack ? Severity.Info : Severity.Error, "noCoordinator", "The group coordinator did not respond.", [Ended(problem.Message)], "A new coordinator may still be loading its groups. Retry shortly."));
         }
 
         var answer = isBack
-            ? $"Group '{group}' had no coordinator when the watch began, and has one again."
-            : $"Group '{group}' has no coordinator, so it can neither commit nor rebalance. It is kept in {coordinator?.Name ?? "a partition that is gone"}.";
+            ? $"Group '{group}' had no coordinator when sampling began, but has one now."
+            : $"Group '{group}' has no coordinator, so it can neither commit nor rebalance. Its state is stored in {coordinator?.Name ?? "a partition that no longer exists"}.";
         return snapshot.Conclude<PositionTrend>(_ => answer, causes, []);
     }
 
@@ -52,8 +52,8 @@ internal static class GroupCauses
     private static IEnumerable<GroupPartitionProgress> Some(IEnumerable<GroupPartitionProgress> positions) => positions.OrderByDescending(static each => each.Lag).Take(NamedMax);
 
     private static Cause Unreadable(GroupAnalysis group, GroupPartitionProgress position) => new(
-        Severity.Error, "damaged", $"The record at offset {position.Next} of {position.Name} cannot be read from the disk.", [$"The lag there is {RecordCount(position.Lag)}."],
-        "Where another replica has it, that one takes over. Otherwise move the group past the offsets that the broker's log names; see docs/operating/corruption.md.",
+        Severity.Error, "damaged", $"The record at offset {position.Next} of {position.Name} is corrupt or cannot be read from disk.", [$"The partition's lag is {RecordCount(position.Lag)}."],
+        "If another replica has an intact copy, the partition recovers from it. Otherwise reset the group's offset past the corrupt range named in the broker's log; see docs/operating/corruption.md.",
         $"raftlog group describe {Word(group.Group.Id)}", position.Partition?.Leader);
 
     /// <summary>Reports partitions that are stalled because they are unassigned or the group keeps rebalancing.</summary>
@@ -61,26 +61,26 @@ internal static class GroupCauses
     {
         var waiting = group.Positions.FindAll(each => each.Progress is Progress.Stands or Progress.Overtaken && (each.Member is null || group.IsUnsettled));
         if (waiting.Count == 0) yield break;
-        List<string> evidence = [$"It is {RecordCount(waiting.Sum(static each => each.Lag))} behind in {List(waiting.Select(static each => each.Name))}."];
-        if (waiting.Max(static each => each.Age) is { } age) evidence.Add($"The oldest is {Duration(age)} old.");
+        List<string> evidence = [$"The group is {RecordCount(waiting.Sum(static each => each.Lag))} behind in {List(waiting.Select(static each => each.Name))}."];
+        if (waiting.Max(static each => each.Age) is { } age) evidence.Add($"The oldest unconsumed record is {Duration(age)} old.");
         if (group.IsUnsettled)
         {
             yield return new Cause(
-                Severity.Warning, "rebalancing", "Its members come and go, or hand partitions round, and meanwhile do not read.",
-                [.. evidence, $"It is in the state {group.Group.State}, with {Count(group.Group.Members.Count, "member")}.", .. Lately(group)],
-                "One rebalance is usual. If it goes on, look for members that crash, or take longer than max.poll.interval.ms over their records.", $"raftlog group describe {Word(group.Group.Id)}");
+                Severity.Warning, "rebalancing", "The group is rebalancing or its membership is changing, which interrupts consumption.",
+                [.. evidence, $"The group's state is {group.Group.State}, with {Count(group.Group.Members.Count, "member")}.", .. Lately(group)],
+                "A single rebalance is normal. If rebalances continue, look for members that crash or exceed max.poll.interval.ms.", $"raftlog group describe {Word(group.Group.Id)}");
         }
         else if (group.Group.Members.Count == 0)
         {
             yield return new Cause(
-                Severity.Warning, "noMembers", "It has no members, and nobody has committed.", [.. evidence, .. Lately(group)],
-                "Start its consumers, or look at their logs. Those that choose their partitions themselves, as Flink does, are no members: watch for longer than they take between two commits.");
+                Severity.Warning, "noMembers", "The group has no members, and is not committing offsets.", [.. evidence, .. Lately(group)],
+                "Start the consumers, or check their logs. Consumers with manually assigned partitions, such as Flink's, are not members: sample for longer than their commit interval.");
         }
         else
         {
             yield return new Cause(
-                Severity.Warning, "unassigned", "It has offsets in partitions that none of its members reads.", evidence,
-                "The members may have stopped subscribing to that topic. If that is meant, the offsets expire by themselves.", $"raftlog group describe {Word(group.Group.Id)}");
+                Severity.Warning, "unassigned", "The group has committed offsets in partitions that are not assigned to any member.", evidence,
+                "The members may have unsubscribed from the topic. If that is intended, the offsets expire automatically.", $"raftlog group describe {Word(group.Group.Id)}");
         }
     }
 
@@ -88,8 +88,8 @@ internal static class GroupCauses
     {
         if (positions.Count == 0) yield break;
         yield return new Cause(
-            Severity.Warning, "recordsGone", "Records were deleted before it had read them.",
-            [.. Some(positions).Select(static each => $"It stands at offset {each.After.CommittedOffset?.Value} of {each.Name}, which begins at {each.Partition?.Leading?.Figures.Start}.")],
-            "Its consumers go on where auto.offset.reset says. Keep records for longer than the group may be away.", $"raftlog topic config get {Word(positions[0].After.Topic)}");
+            Severity.Warning, "recordsGone", "Records were deleted before the group consumed them.",
+            [.. Some(positions).Select(static each => $"The committed offset of {each.Name} is {each.After.CommittedOffset?.Value}, but the log start offset is {each.Partition?.Leading?.Figures.Start}.")],
+            "The consumers resume according to auto.offset.reset. Set the retention longer than the group's longest downtime.", $"raftlog topic config get {Word(positions[0].After.Topic)}");
     }
 }

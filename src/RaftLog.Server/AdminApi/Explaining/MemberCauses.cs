@@ -41,7 +41,7 @@ internal static class MemberCauses
         return [.. causes.GroupBy(static cause => cause.Code).SelectMany(static same => same.Take(NamedMax))];
     }
 
-    private static string Who(GroupPartitionProgress position) => position.Client is { } client ? $"member {client}" : "a consumer that is no member";
+    private static string Who(GroupPartitionProgress position) => position.Client is { } client ? $"member {client}" : "a consumer with manually assigned partitions";
 
     private static string Names(IEnumerable<GroupPartitionProgress> positions) => List(positions.Select(static each => each.Name));
 
@@ -58,13 +58,13 @@ internal static class MemberCauses
         if (position.Progress != Progress.Stands || reader is null) return null;
         var who = reader.Client == position.Client ? Capital(Who(position)) : "A consumer";
         return Poison(
-            group, position, $"It fails on a record of {position.Name}, at offset {position.Next} or soon after, and tries again and again.",
+            group, position, $"The group keeps retrying a record of {position.Name}, at or shortly after offset {position.Next}.",
             [$"{who} fetched that offset {reader.Times} times in {Duration(group.Snapshot.Duration)}, and nothing was committed.", .. group.IsUnsettled ? GroupCauses.Lately(group) : []]);
     }
 
     private static Cause Poison(GroupAnalysis group, GroupPartitionProgress position, string message, IEnumerable<string> evidence) => new(
         Severity.Error, "poisonRecord", message, [.. evidence, Waiting(position)],
-        "Look at the record, and at the consumer's log. If it is this one and may be skipped, stop the consumers and run: "
+        "Inspect the record and the consumer's log. If this record causes the failure and can be skipped, stop the consumers and run: "
         + $"raftlog group seek {Word(group.Group.Id)} -t {Word(position.After.Topic)} -p {position.After.Partition} --to @{position.Next + 1}",
         Show(position));
 
@@ -80,37 +80,37 @@ internal static class MemberCauses
             var isRetrying = behind.Exists(static each => each.Fetches?.Times >= RetriesMin);
             return new Cause(
                 isRetrying ? Severity.Warning : Severity.Info, "neverCommitted", $"{who} has never committed in {Names(behind)}.", [.. behind.Take(NamedMax).Select(Fetching)],
-                isRetrying ? "It may fail on its first record. Look at its log." : "That is usual for one that began at the end, or keeps its offsets elsewhere. Otherwise look at its log.");
+                isRetrying ? "The consumer may be failing on its first record. Check its log." : "This is normal for a consumer that started at the latest offset or stores its offsets externally. Otherwise check its log.");
         }
 
         var others = own.FindAll(static each => each is { Progress: Progress.KeepsUp, Read: > 0 });
         if (standing is [var only] && others.Count > 0)
         {
             return Poison(
-                group, only, $"It probably hangs on the record at offset {only.Next} of {only.Name}.",
-                [$"{who} has not committed there in {during}, while it did in {Names(others)}.", Fetching(only)]);
+                group, only, $"The group is probably stuck on the record at offset {only.Next} of {only.Name}.",
+                [$"{who} has not committed in this partition for {during}, but has committed in {Names(others)}.", Fetching(only)]);
         }
 
-        var message = $"{who} has not committed in {Names(standing)} for {during}, though records wait.";
+        var message = $"{who} has not committed in {Names(standing)} for {during}, although records are available.";
         List<string> evidence = [.. standing.Take(NamedMax).Select(static each => $"{Waiting(each)} {Fetching(each)}")];
         return standing.TrueForAll(static each => each.Age < CommitsApartMax && each.Fetches?.Offset >= each.Before.EndOffset?.Value)
             ? new Cause(
-                Severity.Info, "notCommittedYet", message, evidence, "It has fetched them, and they are young. Kafka Streams commits every 30 s, and Kafka Connect every minute: watch for longer.",
+                Severity.Info, "notCommittedYet", message, evidence, "The records are recent, and the member has fetched them. Kafka Streams commits every 30 s, and Kafka Connect every minute: sample for longer.",
                 $"raftlog explain group {Word(group.Group.Id)} --for 2m")
             : new Cause(
                 Severity.Warning, "memberStuck", message, evidence,
-                "It hangs on one of these records, or has died and its session has not timed out yet. Look at its log, and at the record. If it only commits more rarely, watch for longer.",
+                "The member is stuck on one of these records, or has crashed and its session has not timed out yet. Check its log and the record. If its commit interval is long, sample for longer.",
                 Show(standing.MaxBy(static each => each.Age) ?? standing[0]));
     }
 
     private static string Waiting(GroupPartitionProgress position) =>
-        $"The lag in {position.Name} is {RecordCount(position.Lag)}, from offset {position.Next} on{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
+        $"The lag in {position.Name} is {RecordCount(position.Lag)}, starting at offset {position.Next}{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
 
     private static string Fetching(GroupPartitionProgress position) => position.Fetches switch
     {
-        null => $"It was not seen to fetch {position.Name}.",
-        { Times: >= RetriesMin } own => $"It fetched offset {own.RepeatedOffset} of {position.Name} {own.Times} times.",
-        var own => $"It has fetched {position.Name} up to offset {own.Offset}.",
+        null => $"No fetch of {position.Name} by the member was observed.",
+        { Times: >= RetriesMin } own => $"The member fetched offset {own.RepeatedOffset} of {position.Name} {own.Times} times.",
+        var own => $"The member has fetched {position.Name} up to offset {own.Offset}.",
     };
 
     private static Cause Lagging(GroupAnalysis group, List<GroupPartitionProgress> own, List<List<GroupPartitionProgress>> quick)
@@ -121,30 +121,30 @@ internal static class MemberCauses
         return new Cause(
             Severity.Warning, "laggingMember", $"{Capital(Who(own[0]))} is behind in {Names(own.Where(static each => each.Progress != Progress.KeepsUp))}, while {Count(quick.Count, "other keeps", "others keep")} up.",
             [
-                $"It has {RecordCount(lag)} of the lag.",
+                $"The member's lag is {RecordCount(lag)}.",
                 Outlook(read, written, lag),
-                $"Each of the others is sent {Number(usual)} records a second, on average.",
+                $"Each other member's partitions receive {Number(usual)} records/s on average.",
             ],
             isSkewed
-                ? "It is no slower than they are, and gets more than its share. Look at the keys that lead to its partitions, or give the group more members."
-                : "Look at that process: its machine, and what it waits for. If it is stopped, the others take over its partitions.",
+                ? "The load is skewed: this member is no slower than the others, but receives more records. Check its partitions for hot keys, or add members."
+                : "Check the consumer's host and the services that it calls. If you stop it, the other members take over its partitions.",
             $"raftlog group lag {Word(group.Group.Id)}");
     }
 
     private static Cause AllSlow(GroupAnalysis group, List<GroupPartitionProgress> positions)
     {
         var (read, written, lag) = Sums(positions);
-        if (read > written) return new Cause(Severity.Info, "catchingUp", "It is working off a backlog.", [Outlook(read, written, lag)], "Wait, or add members to be there sooner.");
+        if (read > written) return new Cause(Severity.Info, "catchingUp", "The group is catching up on a backlog.", [Outlook(read, written, lag)], "Wait, or add members to catch up sooner.");
         var (members, partitions) = (group.Group.Members.Count, group.Positions.Count);
         return new Cause(
-            Severity.Warning, "tooSlow", "Its consumers read more slowly than producers write.",
-            [Outlook(read, written, lag), $"It has {Count(members, "member")} for {Count(partitions, "partition")}."],
-            members < partitions ? "Add members, or make them quicker." : "More members would get no partition: add partitions first, or make the members quicker.");
+            Severity.Warning, "tooSlow", "The group's consumers read more slowly than producers write.",
+            [Outlook(read, written, lag), $"The group has {Count(members, "member")} for {Count(partitions, "partition")}."],
+            members < partitions ? "Add members, or speed up their processing." : "More members would be idle: add partitions first, or speed up the members' processing.");
     }
 
     private static (double Read, double Written, long Lag) Sums(List<GroupPartitionProgress> positions) =>
         (positions.Sum(static each => each.Read), positions.Sum(static each => each.Written), positions.Sum(static each => each.Lag));
 
     private static string Outlook(double read, double written, long lag) =>
-        $"It reads {Number(read)} records a second of {Number(written)} that are written, so it {(read > written ? $"catches up in {Takes(lag, read - written)}" : "does not catch up")}.";
+        $"Consumption is {Number(read)} records/s and production is {Number(written)} records/s, so the lag {(read > written ? $"clears in {Takes(lag, read - written)}" : "is not shrinking")}.";
 }

@@ -42,8 +42,8 @@ internal sealed class NoLeaderCause
         var terms = _voters.Max(voter => _partition.ReplicaOn(voter.Node.Value)?.Terms ?? 0);
         if (terms > 0) evidence.Add($"The term rose by {terms} in {Duration(_partition.Snapshot.Duration)}.");
         return new Cause(
-            Severity.Error, ProblemCodes.NoElection, $"Enough voters of {_partition.Name} are there, and have not agreed on a leader.", evidence,
-            hasOtherCauses ? "They must reach each other, and their disks must store a vote. Fix the other causes listed here." : "An election takes a moment: ask again.");
+            Severity.Error, ProblemCodes.NoElection, $"Enough voters of {_partition.Name} are available, but they have not elected a leader.", evidence,
+            hasOtherCauses ? "The voters must be able to reach each other and persist their votes. Fix the other causes listed here." : "An election may be in progress. Retry shortly.");
     }
 
     private string Problem(List<ReplicaIdentity> unable)
@@ -64,11 +64,11 @@ internal sealed class NoLeaderCause
             if (!Elects([.. logs, .. absent.Take(count).Select(AssumeClean)])) continue;
             var isAnyEnough = count < absent.Count && Elects([.. logs, .. absent.TakeLast(count).Select(AssumeClean)]);
             var brokers = isAnyEnough ? $"{count} of {BrokersOf(absent)}" : BrokersOf(absent.Take(count));
-            return $"Bring back {brokers}: the partition then elects a leader by itself. Replicas that are permanently lost leave only {Unclean}";
+            return $"Bring back {brokers}: the partition then elects a leader automatically. If the replicas are permanently lost, the only option is {Unclean}";
         }
 
         return _voters.TrueForAll(voter => voter.IsWitness || _partition.IsLost(voter))
-            ? "Start a broker of it on its former data directory. If all of these are lost, delete the topic and create it again."
+            ? "Start one of the partition's brokers with its original data directory. If all those directories are lost, delete the topic and create it again."
             : $"Waiting does not help. The partition needs {Unclean}";
 
         static string BrokersOf(IEnumerable<ReplicaIdentity> voters) => Brokers(voters.Select(static voter => voter.Node.Value));
@@ -78,7 +78,7 @@ internal sealed class NoLeaderCause
 
     private string? WhyNoVote(ReplicaIdentity voter)
     {
-        if (!_partition.Snapshot.IsThere(voter.Node.Value)) return "is not there";
+        if (!_partition.Snapshot.IsThere(voter.Node.Value)) return "is unreachable";
         if (_partition.IsLost(voter)) return "has lost its replica with its data directory";
         var log = _reported.Find(log => log.Replica == voter);
         var trouble = TroubleOf(voter);
@@ -90,7 +90,7 @@ internal sealed class NoLeaderCause
 
     private string DescribeVote(ReplicaLog log) => log switch
     {
-        _ when !_reported.Contains(log) => log.IsSuspect ? "may have lost records, and does not report whether it can vote" : "is there, and does not report whether it can vote",
+        _ when !_reported.Contains(log) => log.IsSuspect ? "may have lost records, and does not report whether it can vote" : "is reachable, but does not report whether it can vote",
         { IsRefilling: true } => "lost its log and is refilling: its vote counts only when all voters vote",
         { HasMissedConfiguration: true } => "missed a membership change: its vote counts only when all voters vote",
         { IsSuspect: true } => "may have lost acknowledged records: its vote counts only when all voters vote",

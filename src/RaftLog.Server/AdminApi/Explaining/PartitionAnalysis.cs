@@ -62,12 +62,12 @@ internal sealed class PartitionAnalysis
         var state = (Leading, Led) is ({ } leading, { } led)
             ? $"{Name} is led by broker {leader} in term {leading.Figures.Term}, with {led.InSync.Count} of {DisplayFormat.Count(copies, "replica")} in sync."
             : $"{Name} is led by broker {leader}.";
-        if (Image.IsReassigning) state += $" It is moving to {Brokers(Image.Target.Copies().Select(static each => each.Node.Value))}.";
+        if (Image.IsReassigning) state += $" It is being reassigned to {Brokers(Image.Target.Copies().Select(static each => each.Node.Value))}.";
         return causes switch
         {
-            [] when Led is not null => $"{state} Nothing is wrong with it.",
-            [{ Severity: Severity.Error }, ..] => $"{state} Clients are refused, or wait.",
-            [{ Severity: Severity.Warning }, ..] when Led is not null && !Refusals.Any() => $"{state} It takes produces and fetches.",
+            [] when Led is not null => $"{state} No problems were found.",
+            [{ Severity: Severity.Error }, ..] => $"{state} Client requests are rejected or blocked.",
+            [{ Severity: Severity.Warning }, ..] when Led is not null && !Refusals.Any() => $"{state} It accepts produce and fetch requests.",
             _ => state,
         };
     }

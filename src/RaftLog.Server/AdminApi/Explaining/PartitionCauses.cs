@@ -29,10 +29,10 @@ internal static class PartitionCauses
         var lacking = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
         yield return new Cause(
             Severity.Error, ProblemCodes.UnderMinInSync,
-            $"{partition.Name} refuses produces with acks=all: min.insync.replicas asks for {led.InSyncMin} replicas in sync, and it has {led.InSync.Count}.",
+            $"{partition.Name} rejects produce requests with acks=all: min.insync.replicas is {led.InSyncMin}, but the ISR size is {led.InSync.Count}.",
             [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
-            $"Bring back {Brokers(lacking)}. If producers cannot wait, lower the config until then: "
-            + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and lost with that one disk")}.",
+            $"Bring back {Brokers(lacking)}. If producers cannot wait, lower min.insync.replicas temporarily: "
+            + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
             led.InSync.Count > 1 ? $"raftlog topic config set {Word(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
     }
 
@@ -64,14 +64,14 @@ internal static class PartitionCauses
             Cause? cause = replica?.Trouble switch
             {
                 ReplicaCondition.Failed => new(
-                    Severity.Warning, "replicaFailed", $"{its} has stopped, or cannot be opened.", detail, "Look at that broker's disk and log. It tries again by itself."),
+                    Severity.Warning, "replicaFailed", $"{its} has failed or cannot be opened.", detail, "Check the broker's disk and log. The broker retries automatically."),
                 ReplicaCondition.Damaged => new(
-                    Severity.Warning, "damaged", $"{its} is damaged.", detail,
-                    "Check that disk. The broker repairs corrupt ranges from other replicas. This command reports the leader's, and offers to discard those that no replica has.",
+                    Severity.Warning, "damaged", $"{its} is corrupt.", detail,
+                    "Check that disk. The broker repairs corrupt ranges from other replicas. This command lists the leader's corrupt ranges, and offers to discard those that no replica has.",
                     $"raftlog topic discard-corrupt {Word(partition.Topic.Name)} --partition {partition.Id.Partition}"),
                 ReplicaCondition.Refilling => new(
                     Severity.Info, "refilling", $"{its} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.", [],
-                    "Restart no other broker until it is in sync."),
+                    "Do not restart another broker until the replica rejoins the ISR."),
                 _ => null,
             };
             if (cause is not null) yield return cause with { Broker = broker };
@@ -86,11 +86,11 @@ internal static class PartitionCauses
         {
             if (named.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock)) continue;
             string[] evidence = partition.ReplicaOn(broker) is { } own
-                ? [$"It lacks {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
+                ? [$"The replica lags by {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
                 : [];
             yield return new Cause(
-                Severity.Warning, "replicaBehind", $"The replica of {partition.Name} on broker {broker} is behind.", evidence,
-                "After a restart it catches up by itself; restart no other broker until then. If it gains nothing, look at its disk and its network.", "raftlog explain slow", broker);
+                Severity.Warning, "replicaBehind", $"The replica of {partition.Name} on broker {broker} is lagging and is not in the ISR.", evidence,
+                "After a restart, the replica catches up automatically; do not restart another broker until then. If the lag does not shrink, check the broker's disk and network.", "raftlog explain slow", broker);
         }
     }
 
@@ -107,7 +107,7 @@ internal static class PartitionCauses
 
         if (causes.Exists(static cause => cause.Severity == Severity.Error)) return;
         causes.Add(new Cause(
-            Severity.Error, ProblemCodes.Stalled, $"{partition.Name} commits nothing, because no majority of its replicas acknowledges.", [seen],
-            "Look at the disks of its brokers, and at the network between them.", "raftlog explain slow"));
+            Severity.Error, ProblemCodes.Stalled, $"{partition.Name} is stalled: its records are not being acknowledged by a majority of its replicas.", [seen],
+            "Check the disks of the partition's brokers, and the network between them.", "raftlog explain slow"));
     }
 }

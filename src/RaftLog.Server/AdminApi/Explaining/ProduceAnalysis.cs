@@ -45,15 +45,15 @@ internal sealed class ProduceAnalysis(DiagnosticSnapshot snapshot, string? topic
     internal string Answer(List<Cause> causes)
     {
         var (where, during) = (topic is null ? "" : $" for {topic}", Duration(snapshot.Duration));
-        if (Taken.Count == 0) return $"No batch{where} was taken in {during}.{(causes.Count == 0 ? " Ask again while producers are at work." : "")}";
+        if (Taken.Count == 0) return $"No batch{where} was accepted in {during}.{(causes.Count == 0 ? " Retry while producers are active." : "")}";
         var mean = Taken.Mean;
         var (handling, answering) = (MeanOf(static each => each.Handling), MeanOf(static each => each.Answering));
-        var answer = $"A produce{where} spends {Duration(handling + mean.Total + answering)} in a broker: {Duration(handling)} being checked, {Duration(mean.Queue)} in its partition's queue, "
-            + $"{Duration(mean.Disk)} for the leader's disk, {Duration(mean.Followers)} more for followers, and {Duration(answering)} being answered. "
+        var answer = $"A produce request{where} spends {Duration(handling + mean.Total + answering)} in a broker: {Duration(handling)} in validation, {Duration(mean.Queue)} in its partition's queue, "
+            + $"{Duration(mean.Disk)} for the leader's disk, {Duration(mean.Followers)} more for followers, and {Duration(answering)} sending the response. "
             + $"That is the mean of {BatchCount(Taken.Count)} in {during}.";
         return causes.Exists(static cause => cause.Severity > Severity.Info)
             ? answer
-            : $"{answer} If producers wait much longer, the time goes in the client (linger.ms, its buffer) or on the way here.";
+            : $"{answer} If producers see much higher latency, the time is spent in the client (linger.ms, buffering) or on the network.";
     }
 
     internal IEnumerable<ProduceTime> Times() => snapshot.Watches.Select(static each =>

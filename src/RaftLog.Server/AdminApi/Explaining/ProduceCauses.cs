@@ -42,7 +42,7 @@ internal static class ProduceCauses
         where cause.Severity == Severity.Error
         group (partition.Name, Cause: cause) by (cause.Code, cause.Advice, cause.Command, cause.Broker) into same
         let first = same.First().Cause
-        select same.Count() == 1 || first.Broker is not null ? first : first with { Evidence = [.. first.Evidence, $"The same holds for {List(same.Skip(1).Select(static each => each.Name))}."] };
+        select same.Count() == 1 || first.Broker is not null ? first : first with { Evidence = [.. first.Evidence, $"This also affects {List(same.Skip(1).Select(static each => each.Name))}."] };
 
     private static IEnumerable<Cause> Disks(ProduceAnalysis produces)
     {
@@ -58,7 +58,7 @@ internal static class ProduceCauses
             {
                 yield return waited >= watch.MeanSync / 2 || produces.Taken.Count == 0
                     ? slow
-                    : slow with { Severity = Severity.Info, Evidence = [.. slow.Evidence, "Produces hardly wait for it: other replicas make the majority, or their acks ask for no sync."] };
+                    : slow with { Severity = Severity.Info, Evidence = [.. slow.Evidence, "Produce latency is barely affected: other replicas form the majority, or the producers' acks setting requires no fsync."] };
             }
         }
     }
@@ -72,9 +72,9 @@ internal static class ProduceCauses
             .ToList();
         if (slow.Count == 0) yield break;
         yield return new Cause(
-            Severity.Warning, ProblemCodes.SlowNetwork, "The way between brokers is slow, and each commit takes it there and back.",
-            [.. slow.Take(NamedMax).Select(static each => $"From broker {each.From} to broker {each.Link.Broker} and back takes {Duration(each.Link.RoundTrip.GetValueOrDefault())}.")],
-            "Look for a link that is full or loses packets. Over a long way, keep more requests in flight, or a majority of the replicas close together.");
+            Severity.Warning, ProblemCodes.SlowNetwork, "The inter-broker network is slow, and each commit needs a round trip.",
+            [.. slow.Take(NamedMax).Select(static each => $"The round trip from broker {each.From} to broker {each.Link.Broker} takes {Duration(each.Link.RoundTrip.GetValueOrDefault())}.")],
+            "Check for a saturated link or packet loss. Over long distances, keep more requests in flight, or place a majority of the replicas close together.");
     }
 
     /// <summary>Finds the bottleneck on each broker.</summary>
@@ -95,36 +95,36 @@ internal static class ProduceCauses
         if (watch.Busy >= BusyMin)
         {
             return new Cause(
-                Severity.Warning, "busy", $"Broker {broker} is short of processors.", [$"It uses {Percent(watch.Busy)} of them, and takes {rate} in {BatchCount(watch.Produces.Batches.Count)}."],
-                "Have producers send fewer and larger batches (linger.ms), give it more processors, or spread the leaders.", "raftlog cluster rebalance --dry-run");
+                Severity.Warning, "busy", $"Broker {broker} is CPU-bound.", [$"CPU usage is {Percent(watch.Busy)}, while the broker receives {rate} in {BatchCount(watch.Produces.Batches.Count)}."],
+                "Have producers send fewer and larger batches (linger.ms), add CPUs, or rebalance the leaders.", "raftlog cluster rebalance --dry-run");
         }
 
         if (isExplained) return null;
         if (mean.Queue >= Long)
         {
             return new Cause(
-                Severity.Warning, "backlog", $"Batches queue on broker {broker} before they are appended.", [$"They wait {Duration(mean.Queue)} there, at {rate}."],
-                "More arrives than gets committed, leaders are changing, or transactions wait for their coordinator. Spread the load over more partitions and brokers.");
+                Severity.Warning, "backlog", $"Batches queue on broker {broker} before they are appended.", [$"The mean queue time is {Duration(mean.Queue)}, at {rate}."],
+                "Batches arrive faster than they are committed, leaders are changing, or transactions wait for their coordinator. Spread the load over more partitions and brokers.");
         }
 
         if (mean.Disk >= Long)
         {
             return new Cause(
                 Severity.Warning, "diskBusy", $"Batches queue for the disk of broker {broker}.",
-                [$"They wait {Duration(mean.Disk)} for it at {rate}, and one sync takes {Duration(watch.MeanSync.GetValueOrDefault())}."],
-                "Each partition that is written takes a sync of its own. Write to fewer at a time, send larger batches (linger.ms), or add brokers.");
+                [$"The mean disk wait is {Duration(mean.Disk)} at {rate}, and one fsync takes {Duration(watch.MeanSync.GetValueOrDefault())}."],
+                "Each active partition needs its own fsync. Write to fewer partitions at a time, send larger batches (linger.ms), or add brokers.");
         }
 
         if (mean.Followers >= Long)
         {
             return new Cause(
-                Severity.Warning, "slowFollowers", $"Broker {broker} waits for its followers.", [$"They take {Duration(mean.Followers)} longer than its own disk, at {rate}."],
-                "Their syncs and the round trips are quick, so look at their processors, and at how much the network carries.");
+                Severity.Warning, "slowFollowers", $"Broker {broker} waits for its followers.", [$"The followers take {Duration(mean.Followers)} longer than the leader's disk, at {rate}."],
+                "The followers' fsyncs and round trips are fast, so check their CPU usage and network bandwidth.");
         }
 
         return slowest.Total < Spike ? null : new Cause(
             Severity.Info, "spike", $"A batch took far longer than most on broker {broker}.",
-            [$"It spent {Duration(slowest.Queue)} in the queue, {Duration(slowest.Disk)} for the disk, and {Duration(slowest.Followers)} more for followers."],
-            "Watch for longer, to see whether that comes again.", "raftlog explain slow --for 30s");
+            [$"The batch spent {Duration(slowest.Queue)} in the queue, {Duration(slowest.Disk)} for the disk, and {Duration(slowest.Followers)} more for followers."],
+            "Sample for longer to see whether the latency spike recurs.", "raftlog explain slow --for 30s");
     }
 }

@@ -17,7 +17,7 @@ internal static class ProduceErrorCauses
         .. refusals.GroupBy(static each => each.Error).Where(same => !named.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
             same.Key == ErrorCode.NotLeaderOrFollower ? Severity.Info : Severity.Warning,
             same.Key == ErrorCode.InvalidTimestamp ? ProblemCodes.Clock : "refused",
-            $"Producers of {where} meet {same.Key.ProtocolName()}.",
+            $"Produce requests to {where} fail with {same.Key.ProtocolName()}.",
             [.. Evidence(same, same.Key)],
             AdviceFor(same.Key))),
     ];
@@ -26,7 +26,7 @@ internal static class ProduceErrorCauses
     internal static IEnumerable<string> Evidence(IEnumerable<ProduceRejection> refusals, ErrorCode error)
     {
         if (refusals.Where(each => each.Error == error).ToList() is [var first, ..] all)
-            yield return Ended($"{BatchCount(all.Sum(static each => each.Count))} got {error.ProtocolName()}: {first.Message ?? error.DefaultMessage()}");
+            yield return Ended($"{BatchCount(all.Sum(static each => each.Count))} failed with {error.ProtocolName()}: {first.Message ?? error.DefaultMessage()}");
     }
 
     private static bool Explains(Cause cause, ErrorCode error) => cause.Severity == Severity.Error && (cause.Code, error) is
@@ -35,12 +35,12 @@ internal static class ProduceErrorCauses
 
     private static string AdviceFor(ErrorCode error) => error switch
     {
-        ErrorCode.InvalidTimestamp => "Compare the clocks of the producers and the leader. The topic's message.timestamp.before.max.ms and after.max.ms say how far they may be apart.",
+        ErrorCode.InvalidTimestamp => "Compare the clocks of the producers and the leader. The topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms limit the difference.",
         ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => "Send smaller batches, or raise max.message.bytes of the topic.",
-        ErrorCode.TopicAuthorizationFailed => "They lack the permission Write on the topic. The audit trail says who they are.",
-        ErrorCode.NotLeaderOrFollower => "That is usual for a moment after the leader has changed. Producers try again by themselves.",
-        ErrorCode.RequestTimedOut => "The commit took longer than the producer's request timeout. It tries again, and that adds to the load.",
-        _ when error.IsRetriable() => "Producers try again by themselves, which makes them slow. Look at the leader's log.",
-        _ => "Producers do not try again. Look at their logs.",
+        ErrorCode.TopicAuthorizationFailed => "The producers are not authorized to Write to the topic. The audit log names their principals.",
+        ErrorCode.NotLeaderOrFollower => "This is normal just after a leader change. Producers retry automatically.",
+        ErrorCode.RequestTimedOut => "The commit took longer than the producer's request timeout. The producer retries, which adds to the load.",
+        _ when error.IsRetriable() => "Producers retry automatically, which adds latency. Check the leader's log.",
+        _ => "Producers do not retry this error. Check their logs.",
     };
 }

@@ -27,18 +27,18 @@ internal sealed record QuotaCause(int Broker, ClientThrottleTime Pause, double S
     /// <param name="isClientKnown">True if the caller already knows the client's identity.</param>
     internal Cause Tell(DiagnosticSnapshot snapshot, bool isClientKnown = false)
     {
-        List<string> evidence = [$"Broker {Broker} did not listen to it for {Percent(Share)} of the time, whichever topics it uses."];
-        var user = Pause.Principal is "" or ClientIdentity.Anonymous ? "" : $" It is {Pause.Principal}.";
+        List<string> evidence = [$"Broker {Broker} throttled the client for {Percent(Share)} of the time, across all topics."];
+        var user = Pause.Principal is "" or ClientIdentity.Anonymous ? "" : $" The principal is {Pause.Principal}.";
         if (snapshot.SeesQuotas) evidence.Add($"The quota is {Rate()} on each broker.{user}");
         return new Cause(
-            Severity.Warning, "quota", $"{(snapshot.SeesQuotas || isClientKnown ? $"Client {Pause.Client}" : "A client")} is held back by the quota {Pause.Quota}.", evidence,
-            "Raise the quota, or have the client ask for less. Bytes count as they are sent, so compression helps.", "raftlog quota list");
+            Severity.Warning, "quota", $"{(snapshot.SeesQuotas || isClientKnown ? $"Client {Pause.Client}" : "A client")} is throttled by the quota {Pause.Quota}.", evidence,
+            "Raise the quota, or reduce the client's traffic. Byte quotas count bytes on the wire, so compression helps.", "raftlog quota list");
     }
 
     private string Rate() => Pause.Quota switch
     {
         QuotaKeys.RequestPercentage => $"{Number(Pause.Rate)} % of a thread",
-        QuotaKeys.ConnectionCreationRate => $"{Number(Pause.Rate)} connections a second",
+        QuotaKeys.ConnectionCreationRate => $"{Number(Pause.Rate)} connections/s",
         _ => BytesPerSecond(Pause.Rate),
     };
 }

@@ -18,35 +18,35 @@ internal static class TransactionCause
     {
         if (partition.Leading is not { Led.Transaction: { } open, Figures: var figures }) return null;
         var (topic, known) = (partition.Topic.Name, partition.Snapshot.Transactions.GetValueOrDefault(open.ProducerId));
-        var message = $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} keeps read_committed consumers of {partition.Name} at offset {open.Offset}.";
-        List<string> evidence = [$"That hides {RecordCount(figures.HighWatermark - figures.Stable)} from them. Its producer last wrote there {Duration(open.Silence)} ago."];
+        var message = $"{(known is null ? "A transaction" : $"Transaction '{known.Id}'")} blocks read_committed consumers of {partition.Name} at offset {open.Offset}.";
+        List<string> evidence = [$"These consumers cannot read {RecordCount(figures.HighWatermark - figures.Stable)}. The producer last wrote to the partition {Duration(open.Silence)} ago."];
         if (known is null)
         {
-            evidence.Add("No coordinator names it to you.");
-            return new Cause(Severity.Warning, Code, message, evidence, "Ask as a user who may describe all transactional ids. If nobody knows it then, it hangs.", $"raftlog txn list --topic {Word(topic)}");
+            evidence.Add("No transaction coordinator reported this transaction to your user.");
+            return new Cause(Severity.Warning, Code, message, evidence, "Retry as a user with Describe on all transactional ids. If no coordinator reports it then, it is a hanging transaction.", $"raftlog txn list --topic {Word(topic)}");
         }
 
         if (known.State is nameof(TransactionStatus.PrepareCommit) or nameof(TransactionStatus.PrepareAbort))
         {
-            evidence.Add($"It is decided ({known.State}), and its marker is not written yet.");
-            return new Cause(Severity.Warning, Code, message, evidence, "It ends by itself once all its partitions can be written.", $"raftlog txn describe {Word(known.Id)}");
+            evidence.Add($"The outcome is decided ({known.State}), but the transaction marker is not written yet.");
+            return new Cause(Severity.Warning, Code, message, evidence, "The transaction completes automatically once all its partitions are writable.", $"raftlog txn describe {Word(known.Id)}");
         }
 
         if (known.State != nameof(TransactionStatus.Ongoing) || !known.Partitions.Contains(new TopicPartition(topic, partition.Id.Partition)))
         {
-            evidence.Add($"Its coordinator does not have it open in this partition: the id is in the state {known.State}.");
-            return new Cause(Severity.Warning, Code, message, evidence, "Unless it has ended just now, it hangs.", $"raftlog txn list --topic {Word(topic)}");
+            evidence.Add($"The coordinator has no open transaction for this partition: the state of the transactional id is {known.State}.");
+            return new Cause(Severity.Warning, Code, message, evidence, "Unless it has just completed, this is a hanging transaction.", $"raftlog txn list --topic {Word(topic)}");
         }
 
         var left = known.Timeout - known.Age;
-        evidence.Add($"It began {Duration(known.Age)} ago. Its timeout of {Duration(known.Timeout)} aborts it {(left > TimeSpan.Zero ? $"in {Duration(left)}" : "any moment")}.");
+        evidence.Add($"The transaction began {Duration(known.Age)} ago. Its timeout of {Duration(known.Timeout)} aborts it {(left > TimeSpan.Zero ? $"in {Duration(left)}" : "shortly")}.");
 
         // Stream processors keep a transaction open between checkpoints, and lose its records if it is aborted.
         var isUsual = known.Age < known.Timeout / 2 && open.Silence < SilenceMax;
         return new Cause(
             isUsual ? Severity.Info : Severity.Warning, Code, message, evidence,
-            (isUsual ? "Its producer may be at work: have it commit more often, if readers should not wait so long." : "See whether its producer lives. A new one with the same id ends it.")
-            + $" Only if that is gone for good, throw its records away: raftlog txn abort {Word(known.Id)}",
+            (isUsual ? "The producer may still be active. Commit more often to reduce the consumers' delay." : "Check whether the producer is running. Starting a producer with the same transactional.id aborts the transaction.")
+            + $" Only if the producer is permanently gone, abort the transaction, which discards its records: raftlog txn abort {Word(known.Id)}",
             $"raftlog txn describe {Word(known.Id)}");
     }
 }
