@@ -19,9 +19,9 @@ public class GroupLagTests(LiveCluster live)
         var told = await scene.Shell.UntilAsync($"explain group {scene.Billing} --for 100ms", static outcome => outcome.Lines.Length == 9 && outcome.Error.Length == 0);
 
         Assert.Equal(
-            scene.Own("Group 'billing' is behind in 3 of 3 partitions, with a lag of 3 records. In 100 ms it committed 0 records a second, and 0 were written."), told.Lines[0]);
-        Assert.Equal(["warning: It has no members, and nobody has committed.", scene.Own("  why: It is 3 records behind in orders/0, orders/1 and orders/2.")], told.Lines[1..3]);
-        Assert.Matches(@"^       The oldest is [\d.]+ h old\.$", told.Lines[3]);
+            scene.Own("Group 'billing' is behind in 3 of 3 partitions, with a lag of 3 records. In 100 ms it committed 0 records/s, while producers wrote 0 records/s."), told.Lines[0]);
+        Assert.Equal(["warning: The group has no members, and is not committing offsets.", scene.Own("  why: The group is 3 records behind in orders/0, orders/1 and orders/2.")], told.Lines[1..3]);
+        Assert.Matches(@"^       The oldest unconsumed record is [\d.]+ h old\.$", told.Lines[3]);
         Assert.Equal(["TOPIC PARTITION OFFSET LAG READ-PER-SECOND WRITTEN-PER-SECOND CLIENT-ID", scene.Own("orders 0 1 1 0 0 -")], told.Rows[5..7]);
     }
 
@@ -56,7 +56,7 @@ public class GroupLagTests(LiveCluster live)
 
         var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen => seen.Command.StartsWith("txn describe", StringComparison.Ordinal));
 
-        Assert.Equal(scene.Own("Transaction 'payments' keeps read_committed consumers of orders/0 at offset 2."), seen.Problem);
+        Assert.Equal(scene.Own("Transaction 'payments' blocks read_committed consumers of orders/0 at offset 2."), seen.Problem);
         Assert.Contains("Its timeout of 10 min aborts it in", seen.Evidence, StringComparison.Ordinal);
         await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other => other.Problem == seen.Problem);
 
@@ -69,7 +69,7 @@ public class GroupLagTests(LiveCluster live)
         await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 5 }, Ct);
 
         // Its marker is a lag that nobody need look into.
-        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has read all there is. Its lag of 1 counts offsets that no consumer is given");
+        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records. Its lag of 1 counts offsets that consumers never receive");
     }
 
     [Fact]
@@ -90,12 +90,12 @@ public class GroupLagTests(LiveCluster live)
         Explained seen;
         await using (worker) seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Figures[0].GetProperty("offset").ToString() == "2");
 
-        Assert.Equal(scene.Own("It fails on a record of orders/0, at offset 2 or soon after, and tries again and again."), seen.Problem);
+        Assert.Equal(scene.Own("The group keeps retrying a record of orders/0, at or shortly after offset 2."), seen.Problem);
         Assert.Matches(@"^(A consumer|Member 'worker' at 127.0.0.1) fetched that offset \d+ times in 1 s", seen.Evidence);
         Assert.Contains("poison", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
         await using var mended = Beside.Member(scene, scene.Orders, "worker", Beside.Reads());
-        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has read all there is.");
+        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records.");
 
         static async Task SeekAsync(Consumer<string, byte[]> consumer, ConsumedRecord<string, byte[]> record, CancellationToken end)
         {
@@ -120,7 +120,7 @@ public class GroupLagTests(LiveCluster live)
         await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
         var busy = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal));
 
-        Assert.Equal(scene.Own("It probably hangs on the record at offset 1 of orders/2."), busy.Problem);
+        Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders/2."), busy.Problem);
         Assert.Equal(idle.Command, busy.Command);
         Assert.Contains("order 5", (await scene.Shell.DoAsync(busy.Command)).Out, StringComparison.Ordinal);
     }
@@ -150,7 +150,7 @@ public class GroupLagTests(LiveCluster live)
         await scene.CreateAsync(scene.Orders, partitions: 2);
         await using var slow = Beside.Member(scene, scene.Orders, "tortoise", Beside.Reads(each: TimeSpan.FromMilliseconds(200)));
         await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
-        var alone = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("It has 1 member for 2 partitions.", StringComparison.Ordinal));
+        var alone = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("The group has 1 member for 2 partitions.", StringComparison.Ordinal));
         await using var quick = Beside.Member(scene, scene.Orders, "hare", Beside.Reads());
 
         var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "laggingMember", static seen => seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal));
@@ -171,7 +171,7 @@ public class GroupLagTests(LiveCluster live)
 
         var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "quota");
 
-        Assert.Equal("Client 'worker' at 127.0.0.1 is held back by the quota consumer_byte_rate.", seen.Problem);
+        Assert.Equal("Client 'worker' at 127.0.0.1 is throttled by the quota consumer_byte_rate.", seen.Problem);
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public class GroupLagTests(LiveCluster live)
 
         var seen = await Explained.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
 
-        Assert.Contains(scene.Own("It stands at offset 0 of orders/0, which begins at 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
+        Assert.Contains(scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
         Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.Word));
         Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name => Assert.Equal("NAME", Phrases.Word(name)));
     }

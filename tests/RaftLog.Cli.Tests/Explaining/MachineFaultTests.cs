@@ -47,7 +47,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         _machines[1].Ahead = TimeSpan.FromDays(10);
 
         var expired = await Explained.ByAsync(_shell, "slow", "certificate");
-        Assert.Equal("The certificate of broker 2 for other brokers has expired: they refuse new connections.", expired.Problem);
+        Assert.Equal("The certificate of broker 2 for other brokers has expired: new TLS connections fail.", expired.Problem);
         Assert.Contains("clock", expired.Codes);
     }
 
@@ -63,7 +63,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         var starting = _machines[2].StartAsync(_machines, other.Issue("stranger"), other.CaFile, giveUp.Token);
 
         var seen = await Explained.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
-        Assert.Equal("Broker 3 is shut out, because of a certificate.", seen.Problem);
+        Assert.Equal("Broker 3 is disconnected from its peers, because a TLS certificate was rejected.", seen.Problem);
         Assert.Contains("its certificate is refused: CN=stranger is not believed", seen.Evidence, StringComparison.Ordinal);
         await giveUp.CancelAsync();
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

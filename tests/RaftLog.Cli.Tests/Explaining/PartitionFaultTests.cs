@@ -16,7 +16,7 @@ public class PartitionFaultTests
         await using var live = await LiveCluster.StartAsync(3);
         var scene = await Scene.SetAsync(live);
         var question = $"partition {scene.Orders}/0";
-        await Explained.WellAsync(scene.Shell, question, "with 3 of 3 replicas in sync. Nothing is wrong with it.");
+        await Explained.WellAsync(scene.Shell, question, "with 3 of 3 replicas in sync. No problems were found.");
 
         await live.Cluster[3].CrashAsync();
 
@@ -47,9 +47,9 @@ public class PartitionFaultTests
         await live.Cluster[3].StopAsync();
 
         var slow = await Explained.ByAsync(scene.Shell, $"slow -t {scene.Orders}", "underMinInSync");
-        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "underMinInSync", static seen => seen.Problem.EndsWith("it has 2.", StringComparison.Ordinal));
+        var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "underMinInSync", static seen => seen.Problem.EndsWith("the ISR size is 2.", StringComparison.Ordinal));
 
-        Assert.Equal($"{scene.Orders}/0 refuses produces with acks=all: min.insync.replicas asks for 3 replicas in sync, and it has 2.", seen.Problem);
+        Assert.Equal($"{scene.Orders}/0 rejects produce requests with acks=all: min.insync.replicas is 3, but the ISR size is 2.", seen.Problem);
         Assert.StartsWith("In sync: brokers 1 and 2. Not in sync: broker 3.", seen.Evidence, StringComparison.Ordinal);
         Assert.Contains("brokerDown", slow.Codes);
         await scene.Shell.DoAsync(seen.Command);
@@ -68,7 +68,7 @@ public class PartitionFaultTests
 
         var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "refused");
 
-        Assert.Equal($"Producers of {scene.Orders}/0 meet TOPIC_AUTHORIZATION_FAILED.", seen.Problem);
+        Assert.Equal($"Produce requests to {scene.Orders}/0 fail with TOPIC_AUTHORIZATION_FAILED.", seen.Problem);
         Assert.EndsWith("1 of 1 replica in sync.", seen.Answer, StringComparison.Ordinal);
     }
 
@@ -81,7 +81,7 @@ public class PartitionFaultTests
         live.Cluster.Cut(2, 3);
 
         var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "linkDown");
-        Assert.Equal("Brokers 2 and 3 both run, and do not reach each other.", seen.Problem);
+        Assert.Equal("Brokers 2 and 3 are running but cannot reach each other.", seen.Problem);
         Assert.Single(seen.Codes, "linkDown");
     }
 
@@ -103,8 +103,8 @@ public class PartitionFaultTests
 
         var seen = await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "moveThrottled");
 
-        Assert.Contains($"It is moving to broker {target}.", seen.Answer, StringComparison.Ordinal);
-        Assert.Matches($@"of 10\.\d MiB, and lacks \d+ records\. leader.replication.throttled.rate lets broker {3 - target} send 1 KiB/s to new replicas\. At 1 KiB/s the rest takes about [\d.]+ h", seen.Evidence);
+        Assert.Contains($"It is being reassigned to broker {target}.", seen.Answer, StringComparison.Ordinal);
+        Assert.Matches($@"of 10\.\d MiB, and lags by \d+ records\. leader.replication.throttled.rate lets broker {3 - target} send 1 KiB/s to new replicas\. At 1 KiB/s the rest takes about [\d.]+ h", seen.Evidence);
         await scene.Shell.DoAsync(seen.Command);
         await Explained.WellAsync(scene.Shell, $"partition {scene.Orders}/0", $"is led by broker {target}");
     }

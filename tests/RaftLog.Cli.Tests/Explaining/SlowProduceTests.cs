@@ -18,12 +18,12 @@ public class SlowProduceTests
         await live.Cluster[1].Faults.FillDiskAsync();
         await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1);
 
-        var seen = await Explained.ByAsync(scene.Shell, "slow --for 1s", "diskFull", static seen => seen.Evidence.Contains("got KAFKA_STORAGE_ERROR", StringComparison.Ordinal));
+        var seen = await Explained.ByAsync(scene.Shell, "slow --for 1s", "diskFull", static seen => seen.Evidence.Contains("failed with KAFKA_STORAGE_ERROR", StringComparison.Ordinal));
 
-        Assert.Equal("The disk of broker 1 is full, and it refuses produces.", seen.Problem);
-        Assert.Contains($"The largest: {scene.Orders}/", seen.Evidence, StringComparison.Ordinal);
+        Assert.Equal("The disk of broker 1 is full, so the broker rejects produce requests.", seen.Problem);
+        Assert.Contains($"Largest replicas: {scene.Orders}/", seen.Evidence, StringComparison.Ordinal);
         Assert.Single(seen.Codes, "diskFull");
-        Assert.EndsWith("Clients are refused, or wait.", (await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer, StringComparison.Ordinal);
+        Assert.EndsWith("Client requests are rejected or blocked.", (await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -42,15 +42,15 @@ public class SlowProduceTests
             && seen.Figures[leader - 1].GetProperty("batches").GetInt32() > 0
             && seen.Figures[leader - 1].GetProperty("followersMs").GetDouble() > Sync.TotalMilliseconds / 2
             && seen.Figures[leader - 1].GetProperty("diskMs").GetDouble() < Sync.TotalMilliseconds / 2);
-        Assert.Matches(@"^A produce spends .* in a broker: .* for the leader's disk, .* more for followers", slow.Answer);
-        Assert.Matches(@"A sync takes .* there, over \d+ syncs?\.", slow.Evidence);
+        Assert.Matches(@"^A produce request spends .* in a broker: .* for the leader's disk, .* more for followers", slow.Answer);
+        Assert.Matches(@"Mean fsync latency is .* over \d+ fsyncs?\.", slow.Evidence);
 
         foreach (var follower in followers) live.Cluster[follower].Faults.DiskDelay = TimeSpan.FromHours(1);
 
         // No sync ends, so there is no mean to go by.
         var hung = await Explained.ByAsync(scene.Shell, "slow", "slowDisk", seen => followers.Contains(seen.Broker)
-            && seen.Answer.StartsWith("No batch was taken", StringComparison.Ordinal) && seen.Causes[0].GetProperty("severity").GetString() == "error");
-        Assert.Matches($"^Records have waited for it for all of 300 ms.* {scene.Orders}/0 has not committed offset", hung.Evidence);
+            && seen.Answer.StartsWith("No batch was accepted", StringComparison.Ordinal) && seen.Causes[0].GetProperty("severity").GetString() == "error");
+        Assert.Matches($"^Records waited for the disk for the entire 300 ms.* {scene.Orders}/0 has not committed offset", hung.Evidence);
         foreach (var follower in followers) await live.Cluster[follower].Faults.HealAsync();
     }
 
@@ -68,8 +68,8 @@ public class SlowProduceTests
         var seen = await Explained.ByAsync(scene.Shell, "slow", "quota");
         var screened = await Explained.ByAsync(alice, "slow", "quota");
 
-        Assert.Equal("Client 'greedy' at 127.0.0.1 is held back by the quota producer_byte_rate.", seen.Problem);
-        Assert.EndsWith("The quota is 1 KiB/s on each broker. It is User:admin.", seen.Evidence, StringComparison.Ordinal);
+        Assert.Equal("Client 'greedy' at 127.0.0.1 is throttled by the quota producer_byte_rate.", seen.Problem);
+        Assert.EndsWith("The quota is 1 KiB/s on each broker. The principal is User:admin.", seen.Evidence, StringComparison.Ordinal);
         Assert.Single(seen.Codes, "quota");
         Assert.True(seen.Figures[0].GetProperty("throttleMs").GetDouble() > 0);
         Assert.DoesNotMatch("greedy|User:admin|1 KiB/s on", screened.Outcome.Out);

@@ -28,7 +28,7 @@ public class ClusterTests(LiveCluster live)
 
         var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome => !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal));
         removal.Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
-        (await scene.RunAsync("cluster node drain 9 --yes")).Fails(ExitCode.NotFound, "The cluster has 1, 2, 3.");
+        (await scene.RunAsync("cluster node drain 9 --yes")).Fails(ExitCode.NotFound, "The broker ids are 1, 2, 3.");
         (await scene.RunAsync("cluster node drain three")).Fails(ExitCode.WrongUse, "a whole number");
         (await scene.RunAsync("cluster rebalance --replicas 2")).Fails(ExitCode.WrongUse, "needs a --topic");
         (await scene.RunAsync("cluster rebalance --topic orders --replicas 4 --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
@@ -45,7 +45,7 @@ public class ClusterTests(LiveCluster live)
 
         var outcome = await alice.UntilAsync("cluster node drain 3 --dry-run", static outcome => outcome.ExitCode != ExitCode.Conflict);
 
-        outcome.Fails(ExitCode.NotAuthorized, "that you may not see");
+        outcome.Fails(ExitCode.NotAuthorized, "that you are not authorized to describe");
     }
 
     /// <summary>Only the brokers' disks give away the topics that a user may not see.</summary>
@@ -83,11 +83,11 @@ public class ClusterTests(LiveCluster live)
         await OperatorScene.ChangeAsync(scene, "cluster node drain 4 --yes");
         Assert.DoesNotContain('4', await ReplicasAsync(scene));
         await scene.Shell.UntilAsync("cluster raft", static raft => raft.Rows.Any(static row => row.StartsWith("4 observer", StringComparison.Ordinal)));
-        await scene.Shell.UntilAsync("cluster node remove 4 --dry-run", static outcome => outcome.Error.Contains("It runs", StringComparison.Ordinal));
+        await scene.Shell.UntilAsync("cluster node remove 4 --dry-run", static outcome => outcome.Error.Contains("The broker is running", StringComparison.Ordinal));
         await OperatorScene.ChangeAsync(scene, "cluster node promote 4 --yes");
 
         await OperatorScene.StopAsync(scene, 4);
-        Assert.Contains("warning: Broker 4 is down.", (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines);
+        Assert.Contains("warning: Broker 4 is down or unreachable.", (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines);
         Assert.Equal(4, (await scene.RunAsync("debug ping -o json")).Fails(ExitCode.CannotConnect, "Broker 4").Items.Length);
         (await scene.RunAsync("cluster rebalance --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
         Assert.Contains("broker-4-configs.json The broker is down.", (await scene.DoAsync("debug bundle")).Rows);
@@ -124,11 +124,11 @@ public class ClusterTests(LiveCluster live)
         await own.Client.Admin.CreateTopicAsync(new(scene.Orders) { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
         await own.Client.Admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [3] }, Ct);
 
-        var move = Assert.Single((await scene.DoAsync("cluster moves list -o json")).Items);
+        var move = Assert.Single((await scene.DoAsync("cluster reassignments list -o json")).Items);
         await scene.DoAsync("cluster moves cancel --yes");
 
         Assert.Equal(3, move.GetProperty("adding")[0].GetInt32());
-        await scene.Shell.UntilAsync("cluster moves list", static left => left.Error.Contains("No partition is moving.", StringComparison.Ordinal));
+        await scene.Shell.UntilAsync("cluster moves list", static left => left.Error.Contains("No reassignments are in progress.", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public class SurveyTests
         var diagnosis = new Diagnosis(survey);
 
         Assert.Equal("critical", diagnosis.Health);
-        Assert.Equal(["noController", "leaderless", "diskOffline", "brokerSilent", "brokerSilent", "diskNearlyFull"], diagnosis.Findings.Select(static f => f.Code));
+        Assert.Equal(["noController", "diskOffline", "leaderless", "diskNearlyFull", "brokerSilent", "brokerSilent"], diagnosis.Findings.Select(static f => f.Code));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public class SurveyTests
         var survey = Survey([1, 2, 3]);
         var ill = survey with { Quorum = survey.Quorum! with { Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)], Observers = [] } };
 
-        Assert.Contains("2 voters, of which 1 keep up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Why, StringComparison.Ordinal);
+        Assert.Contains("2 voters, with 1 caught up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Why, StringComparison.Ordinal);
         Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
     }
 

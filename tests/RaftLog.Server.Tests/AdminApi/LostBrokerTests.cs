@@ -68,7 +68,7 @@ public sealed class LostBrokerTests
         var asking = AskAsync(calls, time);
         time.Advance(TimeSpan.FromSeconds(2));
 
-        Assert.Equal("Broker 2 does not answer: nothing came within 2 s.", (await Assert.ThrowsAsync<ApiException>(() => asking)).Message);
+        Assert.Equal("Broker 2 did not respond: the request timed out after 2 s.", (await Assert.ThrowsAsync<ApiException>(() => asking)).Message);
     }
 
     [Fact]
@@ -76,7 +76,8 @@ public sealed class LostBrokerTests
     {
         var problem = await Assert.ThrowsAsync<ApiException>(() => AskAsync(new PeerCallDispatcher(), new FakeTimeProvider()));
 
-        Assert.Equal((503, "Broker 2 does not answer: it is starting, or runs a release without this API."), (problem.Status, problem.Message));
+        Assert.Equal(503, problem.Status);
+        Assert.Matches("^Broker 2 did not respond: .* starting, or running a release without this API.$", problem.Message);
     }
 
     [Fact]

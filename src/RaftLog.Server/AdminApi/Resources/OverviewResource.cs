@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.Asking;
+using RaftLog.Server.AdminApi.Health;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
@@ -24,12 +25,7 @@ internal static class OverviewResource
         var counts = new ClusterCounts(
             image.Brokers.Count, image.Brokers.Values.Count(static broker => !broker.IsFenced), topics.Count, topics.Sum(static topic => topic.Partitions.Length),
             partitions[PartitionCondition.Leaderless].Count(), partitions[PartitionCondition.UnderReplicated].Count());
-        var health = problems switch
-        {
-            [] => ClusterHealth.Healthy,
-            [{ Severity: Severity.Error }, ..] => ClusterHealth.Critical,
-            _ => ClusterHealth.Degraded,
-        };
+        var health = HealthRules.HealthOf(problems);
         var address = image.TryGetBroker(cluster.SelfId, out var self) ? AddressFor(request.Host, self.Endpoints) : null;
         return new Overview(
             cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, address, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health,
