@@ -20,7 +20,7 @@ namespace RaftLog.Cli;
 internal sealed class CommandTree : Command
 {
     public CommandTree()
-        : base("raftlog", "The command line of RaftLog. All but its brokers, explain and topic discard-corrupt work with Apache Kafka, too.")
+        : base("raftlog", "The RaftLog command-line tool. All commands except dev, broker, explain and topic discard-corrupt also work with Apache Kafka.")
     {
         foreach (var option in Globals.All.Concat(Connection.All.Select(static setting => setting.Option)).Append(Connection.Profile))
         {
@@ -28,17 +28,17 @@ internal sealed class CommandTree : Command
             Add(option);
         }
 
-        Add(new HelpOption("--help", "-h") { Description = "Show what a command does, with examples." });
+        Add(new HelpOption("--help", "-h") { Description = "Show help and examples for a command." });
 
         Add(new Dev());
-        Add(new Command("broker", "Run a broker, and look at its configuration and its files.")
+        Add(new Command("broker", "Run a broker, or inspect its configuration and data directory.")
         {
             new BrokerRun(),
-            new Command("config", "Look at broker.yaml and the variables.") { new ConfigCheck(), new ConfigShow() },
-            new Command("storage", "Look at a data directory, without changing it.") { new StorageVerify(), new StorageDump() },
-            new Command("metadata", "Recover the cluster metadata after the majority of its voters is lost.") { new MetadataInspect(), new MetadataRecover() },
+            new Command("config", "Validate or show the configuration from broker.yaml and environment variables.") { new ConfigCheck(), new ConfigShow() },
+            new Command("storage", "Inspect a data directory (read-only).") { new StorageVerify(), new StorageDump() },
+            new Command("metadata", "Recover the cluster metadata after losing a majority of the voters.") { new MetadataInspect(), new MetadataRecover() },
         });
-        Add(new Command("topic", "Create, look at, change and delete topics.")
+        Add(new Command("topic", "Create, describe, alter and delete topics.")
         {
             new TopicList(), new TopicCreate(), new TopicDescribe(),
             new Command("config", "Show and change the configs of a topic.") { new TopicConfigGet(), new TopicConfigSet(), new TopicConfigUnset() },
@@ -46,19 +46,19 @@ internal sealed class CommandTree : Command
         });
         Add(new Produce());
         Add(new Consume());
-        Add(new Command("group", "Look at consumer groups and their lag, and move them.")
+        Add(new Command("group", "Inspect consumer groups and their lag, and reset offsets.")
         {
             new GroupList(), new GroupDescribe(), new GroupLag(), new GroupSeek(), new GroupDelete(), new GroupRemoveMember(),
         });
         Add(new ClusterCommand());
-        Add(new Command("explain", "Ask the brokers why something stands, lags or is slow.") { new ExplainPartition(), new ExplainGroup(), new ExplainSlow() });
-        Add(new Command("txn", "Find transactions that keep readers waiting, and abort them.") { new TxnList(), new TxnDescribe(), new TxnAbort() });
-        Add(new Command("user", "Who may log in.") { new UserList(), new UserAdd(), new UserPasswd(), new UserRemove() });
-        Add(new Command("acl", "Who may do what.") { new AclList(), new AclAdd(), new AclRemove() });
-        Add(new Command("quota", "How much clients may take.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
+        Add(new Command("explain", "Diagnose a stalled partition, a lagging group or slow produce requests.") { new ExplainPartition(), new ExplainGroup(), new ExplainSlow() });
+        Add(new Command("txn", "Find and abort transactions that block read_committed consumers.") { new TxnList(), new TxnDescribe(), new TxnAbort() });
+        Add(new Command("user", "Manage SCRAM users.") { new UserList(), new UserAdd(), new UserPasswd(), new UserRemove() });
+        Add(new Command("acl", "Manage ACLs.") { new AclList(), new AclAdd(), new AclRemove() });
+        Add(new Command("quota", "Manage client quotas.") { new QuotaList(), new QuotaSet(), new QuotaUnset() });
         Add(new Command("bench", "Measure throughput and latency.") { new BenchProduce(), new BenchConsume(), new BenchRoundtrip() });
-        Add(new Command("debug", "Find out what is wrong.") { new DebugPing(), new DebugApiVersions(), new DebugBundle() });
-        Add(new Command("profile", "Keep the settings of your clusters under names.")
+        Add(new Command("debug", "Test connectivity and collect diagnostics.") { new DebugPing(), new DebugApiVersions(), new DebugBundle() });
+        Add(new Command("profile", "Manage named connection profiles.")
         {
             new ProfileList(), new ProfileAdd(), new ProfileUse(), new ProfileShow(), new ProfileRemove(),
         });

@@ -24,17 +24,17 @@ internal sealed class AclCommandOptions
         ],
     };
 
-    private readonly Option<string[]> _users = Values.Many("--user", "NAME", "A login, the owner of a certificate, or * for everybody.", ParsePrincipal);
+    private readonly Option<string[]> _users = Values.Many("--user", "NAME", "A SASL user name, a client certificate's principal, or * for all users.", ParsePrincipal);
     private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "A topic, or * for all.", Values.NotEmpty);
     private readonly Option<string[]> _groups = Values.Many("--group", "GROUP", "A consumer group, or * for all.", Values.NotEmpty);
     private readonly Option<string[]> _transactionalIds = Values.Many("--transactional-id", "ID", "A transactional id, or * for all.", Values.NotEmpty);
-    private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster itself." };
-    private readonly Option<bool> _prefixed = new("--prefixed") { Description = "All topics, groups and ids that begin with these names." };
+    private readonly Option<bool> _cluster = new("--cluster") { Description = "The cluster resource." };
+    private readonly Option<bool> _prefixed = new("--prefixed") { Description = "Treat topic, group and transactional id names as prefixes." };
     private readonly Option<AclOperation[]> _operations = Values.Many("--operation", "OPERATION", "read, write, create, delete, alter, describe, all, and others.", ParseOperation);
-    private readonly Option<bool> _producer = new("--producer") { Description = "What a producer needs: write, describe and create on topics, write and describe on transactional ids." };
-    private readonly Option<bool> _consumer = new("--consumer") { Description = "What a consumer needs: read and describe on topics, read on groups." };
-    private readonly Option<string[]> _hosts = Values.Many("--host", "IP", "Only for clients at this address.", ParseHost);
-    private readonly Option<bool> _deny = new("--deny") { Description = "Rules that forbid, whatever others allow." };
+    private readonly Option<bool> _producer = new("--producer") { Description = "Producer ACLs: write, describe and create on topics, write and describe on transactional ids." };
+    private readonly Option<bool> _consumer = new("--consumer") { Description = "Consumer ACLs: read and describe on topics, read on groups." };
+    private readonly Option<string[]> _hosts = Values.Many("--host", "IP", "Apply only to clients at this IP address.", ParseHost);
+    private readonly Option<bool> _deny = new("--deny") { Description = "Deny ACLs instead of allow ACLs. Deny takes precedence." };
 
     /// <summary>The options that select principals and resources.</summary>
     internal IEnumerable<Option> Subjects => [_users, _topics, _groups, _transactionalIds, _cluster];
@@ -69,7 +69,7 @@ internal sealed class AclCommandOptions
     {
         if (HasOperations(run)) return RulesOf(run).Contains;
         var (users, resources, hosts, denies) = (run.Get(_users), ResourcesOf(run), run.Get(_hosts), run.Get(_deny));
-        if (users.Length == 0 && resources.Count == 0) throw run.WrongUse("It takes a --user, a --topic, a --group, a --transactional-id or --cluster.");
+        if (users.Length == 0 && resources.Count == 0) throw run.WrongUse("Specify --user, --topic, --group, --transactional-id or --cluster.");
         return rule => (users.Length == 0 || users.Contains(rule.Principal))
             && (resources.Count == 0 || resources.Contains((rule.Resource, rule.Name, rule.Pattern)))
             && (hosts.Length == 0 || hosts.Contains(rule.Host))
@@ -81,10 +81,10 @@ internal sealed class AclCommandOptions
     {
         var resources = ResourcesOf(run);
         if (run.Get(_users).Length == 0) throw run.WrongUse("--user is missing.");
-        if (resources.Count == 0) throw run.WrongUse("It takes a --topic, a --group, a --transactional-id or --cluster.");
-        if (!HasOperations(run)) throw run.WrongUse("It takes --producer, --consumer or an --operation.");
+        if (resources.Count == 0) throw run.WrongUse("Specify --topic, --group, --transactional-id or --cluster.");
+        if (!HasOperations(run)) throw run.WrongUse("Specify --producer, --consumer or --operation.");
         if ((run.Get(_producer) || run.Get(_consumer)) && run.Get(_topics).Length == 0) throw run.WrongUse("--producer and --consumer need a --topic.");
-        if (run.Get(_consumer) && run.Get(_groups).Length == 0) throw run.WrongUse("--consumer needs a --group. For a reader without one: --operation read.");
+        if (run.Get(_consumer) && run.Get(_groups).Length == 0) throw run.WrongUse("--consumer needs a --group. For a consumer without a group, use --operation read.");
         var rules =
             from user in run.Get(_users)
             from resource in resources
@@ -113,7 +113,7 @@ internal sealed class AclCommandOptions
     /// <summary>Rejects host names and subnets, because such an ACL would silently never match.</summary>
     private static string ParseHost(string text) => text == "*" || (IPAddress.TryParse(text, out var address) && (text.Contains(':') || address.ToString() == text))
         ? text
-        : throw new FormatException("an IP address, not a name or a network");
+        : throw new FormatException("an IP address, not a host name or subnet");
 
     private bool HasOperations(Invocation run) => run.Get(_operations).Length > 0 || run.Get(_producer) || run.Get(_consumer);
 
@@ -136,11 +136,11 @@ internal sealed class AclCommandOptions
     {
         List<AclOperation> operations = [.. run.Get(_operations)];
         if (operations.Except(OperationsOf[kind]).ToList() is [var stray, ..])
-            throw run.WrongUse($"A {WordOf(kind)} has no operation {WordOf(stray)}, only {string.Join(", ", OperationsOf[kind].Select(WordOf))}.");
+            throw run.WrongUse($"Operation {WordOf(stray)} does not apply to a {WordOf(kind)}. Valid operations: {string.Join(", ", OperationsOf[kind].Select(WordOf))}.");
         if (run.Get(_producer) && kind is AclResource.Topic or AclResource.TransactionalId) operations.AddRange(AclOperation.Write, AclOperation.Describe);
         if (run.Get(_producer) && kind == AclResource.Topic) operations.Add(AclOperation.Create);
         if (run.Get(_consumer) && kind is AclResource.Topic or AclResource.Group) operations.Add(AclOperation.Read);
         if (run.Get(_consumer) && kind == AclResource.Topic) operations.Add(AclOperation.Describe);
-        return operations.Count > 0 ? operations : throw run.WrongUse($"No operation is named for the {WordOf(kind)}.");
+        return operations.Count > 0 ? operations : throw run.WrongUse($"No operation is specified for the {WordOf(kind)}.");
     }
 }

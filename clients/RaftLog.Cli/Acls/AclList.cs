@@ -8,7 +8,7 @@ internal sealed class AclList : Verb
     public AclList()
         : base(
             "list",
-            "List the rules, or those that hold for some users and resources.\nThese include rules for everybody, for all names, and for prefixes.",
+            "List all ACLs, or the ACLs that apply to the given users and resources.\nMatching wildcard and prefixed ACLs are included.",
             "raftlog acl list",
             "raftlog acl list --user alice --topic orders")
     {
@@ -20,6 +20,6 @@ internal sealed class AclList : Verb
     {
         var applies = _words.Applying(run);
         var rules = await (await run.ConnectAsync()).Admin.ListAclsAsync(ct: run.Token).Where(applies).ToListAsync(run.Token);
-        run.Output.List("AclList", rules.Select(AclCommandOptions.RowOf), "There are no such rules. To make some: raftlog acl add --help");
+        run.Output.List("AclList", rules.Select(AclCommandOptions.RowOf), "No matching ACLs found. To add ACLs: raftlog acl add --help");
     }
 }

@@ -3,11 +3,11 @@ namespace RaftLog.Cli.Benchmarks;
 /// <summary><c>raftlog bench consume</c></summary>
 internal sealed class BenchConsume : Verb
 {
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic. It is read without a group, so nothing changes.");
-    private readonly Option<int?> _records = Values.Number("--records", "Stop after so many records; by default at the end.", 1, int.MaxValue, "-n");
+    private readonly Argument<string> _topic = Values.Name("topic", "The topic. No consumer group is used, so no offsets are committed.");
+    private readonly Option<int?> _records = Values.Number("--records", "Stop after N records. Default: stop at the end of the topic.", 1, int.MaxValue, "-n");
 
     public BenchConsume()
-        : base("consume", "Measure how fast one reader gets through a topic.", "raftlog bench consume orders", "raftlog bench consume orders -n 1000000")
+        : base("consume", "Measure the throughput of one consumer.", "raftlog bench consume orders", "raftlog bench consume orders -n 1000000")
     {
         Add(_topic, NameKind.Topic);
         Add(_records);

@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Benchmarks;
 /// <summary><c>raftlog bench produce</c></summary>
 internal sealed class BenchProduce() : WritingBench(
     "produce",
-    "Measure how fast one producer writes, and how long each record waits to be acknowledged.",
+    "Measure the throughput and acknowledgement latency of one producer.",
     (100_000, null, TimeSpan.FromMilliseconds(5)),
     "raftlog bench produce",
     "raftlog bench produce --rate 5000 --size 200 -p 6")

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Benchmarks;
 /// <summary><c>raftlog bench roundtrip</c></summary>
 internal sealed class BenchRoundtrip() : WritingBench(
     "roundtrip",
-    "Measure how long each record of a steady stream takes from a producer to a reader.",
+    "Measure end-to-end latency from producer to consumer at a fixed rate.",
     (10_000, 1000, TimeSpan.Zero),
     "raftlog bench roundtrip",
     "raftlog bench roundtrip --rate 10000 --replicas 3")

@@ -18,17 +18,17 @@ internal abstract class WritingBench : Verb
     private readonly (int Records, int? PerSecond, TimeSpan Linger) _defaults;
     private readonly Option<int?> _records;
     private readonly Option<int?> _rate;
-    private readonly Option<long?> _size = Values.Size("--size", "The size of a record's value; 1KiB by default.");
-    private readonly Option<int?> _partitions = Values.Number("--partitions", $"Partitions of the topic; {PartitionsDefault} by default.", 1, 10_000, "-p");
-    private readonly Option<int?> _replicas = Values.Number("--replicas", "Replicas of each; by default as the cluster says.", 1, short.MaxValue, "-r");
+    private readonly Option<long?> _size = Values.Size("--size", "The size of each record's value. Default: 1KiB.");
+    private readonly Option<int?> _partitions = Values.Number("--partitions", $"The number of partitions. Default: {PartitionsDefault}.", 1, 10_000, "-p");
+    private readonly Option<int?> _replicas = Values.Number("--replicas", "The replication factor. Default: the cluster's default.", 1, short.MaxValue, "-r");
     private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Many("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
 
     protected WritingBench(string name, string description, (int Records, int? PerSecond, TimeSpan Linger) defaults, params string[] examples)
-        : base(name, $"{description}\nIt writes into a topic of its own, {TopicPrefix}*, and deletes that at the end.", examples)
+        : base(name, $"{description}\nCreates a temporary topic, {TopicPrefix}*, and deletes it afterwards.", examples)
     {
         _defaults = defaults;
-        _records = Values.Number("--records", $"How many; {DisplayFormat.Count(defaults.Records, "record")} by default.", 1, int.MaxValue, "-n");
-        _rate = Values.Number("--rate", $"Records per second; by default {(defaults.PerSecond is { } rate ? $"{rate}" : "as many as the cluster takes")}.", 1);
+        _records = Values.Number("--records", $"The number of records to produce. Default: {DisplayFormat.Count(defaults.Records, "record")}.", 1, int.MaxValue, "-n");
+        _rate = Values.Number("--rate", $"Records per second. Default: {(defaults.PerSecond is { } rate ? $"{rate}" : "unlimited")}.", 1);
         foreach (var option in (Option[])[_records, _rate, _size, _partitions, _replicas, _configs]) Add(option);
     }
 
@@ -47,7 +47,7 @@ internal abstract class WritingBench : Verb
             run.Get(_rate) ?? _defaults.PerSecond);
         var topic = new NewTopic(load.Topic) { Partitions = load.Partitions, ReplicationFactor = (short?)run.Get(_replicas), Config = TopicConfigs.Once(run, run.Get(_configs)) };
         var client = await run.ConnectAsync();
-        var plan = $"{DisplayFormat.Count(load.Records, "record")}, {DisplayFormat.Bytes(load.Records * size)} in all, to the new topic {load.Topic}";
+        var plan = $"{DisplayFormat.Count(load.Records, "record")}, {DisplayFormat.Bytes(load.Records * size)} in total, to the new topic {load.Topic}";
         if (run.IsDryRun)
         {
             run.Output.Sentence(Kind, new Row { { "records", load.Records }, { "sizeBytes", Cell.Bytes(load.Records * size) }, { "status", "planned" } }, $"Would write {plan}.");
@@ -87,7 +87,7 @@ internal abstract class WritingBench : Verb
         }
         catch (RaftLogException e)
         {
-            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show(run.Advise($"{Failures.Explain(e).Why} The topic is left: raftlog topic delete {topic}"));
+            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show(run.Advise($"{Failures.Explain(e).Why} The benchmark topic was not deleted. To delete it: raftlog topic delete {topic}"));
         }
     }
 }

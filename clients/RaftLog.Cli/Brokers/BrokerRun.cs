@@ -8,7 +8,7 @@ internal sealed class BrokerRun : Verb
     public BrokerRun()
         : base(
             "run",
-            "Run a broker, exactly as raftlog-broker does.\nIt has the same variables, ready line, log, signals and exit codes, whatever --output says.",
+            "Run a broker, exactly as raftlog-broker does.\nEnvironment variables, ready line, log, signals and exit codes are the same. --output is ignored.",
             "raftlog broker run --config broker.yaml",
             "raftlog broker run --set topicDefaults.retention.ms=30d") =>
         _sources = new ConfigSources(this);

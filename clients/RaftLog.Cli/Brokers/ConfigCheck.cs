@@ -8,7 +8,7 @@ internal sealed class ConfigCheck : Verb
     private readonly ConfigSources _sources;
 
     public ConfigCheck()
-        : base("check", "Find all mistakes in a broker's configuration, without starting it.", "raftlog broker config check --config broker.yaml") =>
+        : base("check", "Validate a broker configuration without starting the broker.", "raftlog broker config check --config broker.yaml") =>
         _sources = new ConfigSources(this);
 
     /// <exception cref="CliException">The configuration is invalid.</exception>
@@ -20,7 +20,7 @@ internal sealed class ConfigCheck : Verb
         if (!configuration.IsValid) throw ConfigSources.Refusal(configuration);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
             run.Output.Tell(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
-        run.Terminal.Note(sources.FileOf(run) is { } file ? $"{file} has no mistakes." : $"There is no {BrokerConfiguration.DefaultFileName} here. Without it, the configuration has no mistakes.");
+        run.Terminal.Note(sources.FileOf(run) is { } file ? $"{file} is valid." : $"No {BrokerConfiguration.DefaultFileName} found in the current directory. The configuration is valid without it.");
     }
 
     internal override Task RunAsync(Invocation run)

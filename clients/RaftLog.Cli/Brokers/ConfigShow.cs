@@ -6,12 +6,12 @@ namespace RaftLog.Cli.Brokers;
 internal sealed class ConfigShow : Verb
 {
     private readonly ConfigSources _sources;
-    private readonly Option<bool> _all = new("--all") { Description = "Also the keys that have their default." };
+    private readonly Option<bool> _all = new("--all") { Description = "Include keys that have their default value." };
 
     public ConfigShow()
         : base(
             "show",
-            "Show what a broker would start with here, and where each value comes from.\nPasswords are left out.",
+            "Show the effective broker configuration and the source of each value.\nPasswords are hidden.",
             "raftlog broker config show --config broker.yaml",
             "raftlog broker config show --all --set node.rack=zone-a")
     {
@@ -24,7 +24,7 @@ internal sealed class ConfigShow : Verb
         var rows = ConfigListing.Of(ConfigSources.Checked(run, _sources.Load(run)))
             .Where(entry => entry.Source is not null || run.Get(_all))
             .Select(static entry => new Row { { "key", entry.Key }, { "value", entry.Value }, { "source", entry.Source ?? "default" } });
-        run.Output.List("BrokerConfigList", rows, "All keys have their default. To see them, add --all.");
+        run.Output.List("BrokerConfigList", rows, "All keys have their default values. To see them, add --all.");
         return Task.CompletedTask;
     }
 }

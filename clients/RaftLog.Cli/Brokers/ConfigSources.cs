@@ -6,7 +6,7 @@ namespace RaftLog.Cli.Brokers;
 /// <summary>The options of commands that load a broker configuration. Loading works as in raftlog-broker.</summary>
 internal sealed class ConfigSources
 {
-    private readonly Option<string?> _file = Values.Text("--config", "FILE", "The file; by default ./broker.yaml if there is one.");
+    private readonly Option<string?> _file = Values.Text("--config", "FILE", "The configuration file. Default: ./broker.yaml, if it exists.");
     private readonly Option<string[]> _settings = SetOption();
 
     internal ConfigSources(Verb verb)
@@ -16,7 +16,7 @@ internal sealed class ConfigSources
     }
 
     /// <summary>Creates the --set option. Validation is left to the broker's loader, which keeps secrets out of error messages.</summary>
-    internal static Option<string[]> SetOption() => Values.Many("--set", "KEY=VALUE", "Set one key of broker.yaml. May be given several times.", Values.NotEmpty);
+    internal static Option<string[]> SetOption() => Values.Many("--set", "KEY=VALUE", "Override one broker.yaml key. Can be repeated.", Values.NotEmpty);
 
     /// <summary>Returns the configuration if it is valid. Otherwise reports every error, as a compiler does.</summary>
     /// <exception cref="CliException">The configuration is invalid.</exception>
@@ -29,8 +29,8 @@ internal sealed class ConfigSources
 
     internal static CliException Refusal(BrokerConfiguration configuration) => new(
         ExitCode.WrongUse,
-        $"The configuration has {DisplayFormat.Count(configuration.Errors.Count, "mistake")}.",
-        (configuration.Errors.Count > 1 ? "The first: " : "") + configuration.Errors[0],
+        $"The configuration has {DisplayFormat.Count(configuration.Errors.Count, "error")}.",
+        (configuration.Errors.Count > 1 ? "First error: " : "") + configuration.Errors[0],
         "See all keys with their defaults: raftlog broker config show --all");
 
     /// <summary>Returns the configuration file to load, or null if there is none.</summary>

@@ -11,17 +11,17 @@ internal sealed class Dev : Verb
     private const int NodesMax = 9;
     private const int PortMax = ushort.MaxValue - NodesMax;
 
-    private readonly Option<int?> _nodes = Values.Number("--nodes", "How many brokers; by default one, or as many as the data are of.", 1, NodesMax);
-    private readonly Option<int?> _port = Values.Number("--port", $"For Kafka clients, {DefaultPort} by default; further brokers take the next ones. 0 picks free ones.", 0, PortMax);
-    private readonly Option<int?> _adminPort = Values.Number("--admin-port", $"For the console and metrics, {DefaultAdminPort} by default; likewise.", 0, PortMax);
-    private readonly Option<string?> _dataDir = Values.Text("--data-dir", "FOLDER", "Where the data stay; ./.raftlog by default.");
-    private readonly Option<bool> _ephemeral = new("--ephemeral") { Description = "Keep the data in memory: they are gone afterwards." };
+    private readonly Option<int?> _nodes = Values.Number("--nodes", "The number of brokers. Default: 1, or the number that the data directory was created for.", 1, NodesMax);
+    private readonly Option<int?> _port = Values.Number("--port", $"The first broker's Kafka port; additional brokers use consecutive ports. 0 picks free ports. Default: {DefaultPort}.", 0, PortMax);
+    private readonly Option<int?> _adminPort = Values.Number("--admin-port", $"The first broker's port for the console and metrics; additional brokers use consecutive ports. 0 picks free ports. Default: {DefaultAdminPort}.", 0, PortMax);
+    private readonly Option<string?> _dataDir = Values.Text("--data-dir", "FOLDER", "The data directory. Default: ./.raftlog.");
+    private readonly Option<bool> _ephemeral = new("--ephemeral") { Description = "Keep all data in memory and discard it on exit." };
     private readonly Option<string[]> _settings = ConfigSources.SetOption();
 
     public Dev()
         : base(
             "dev",
-            "Run a broker, or a cluster, for development, until Ctrl-C.\nOnly this machine reaches it. Topics are created when they are first written to.",
+            "Run a development broker or cluster until Ctrl-C.\nListens on localhost only. Topics are created automatically on the first write.",
             "raftlog dev",
             "raftlog dev --nodes 3 --ephemeral --set topicDefaults.num.partitions=6")
     {
@@ -35,12 +35,12 @@ internal sealed class Dev : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral keeps no data, so it takes no --data-dir.");
+        if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral and --data-dir cannot be used together.");
         var folder = run.Get(_ephemeral) ? null : new DevFolder(run.CliEnvironment.FullPath(run.Get(_dataDir) ?? ".raftlog"));
         var nodes = folder?.NodesFor(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
         var ports = new DevPorts(_port.Name, "Kafka clients", run.Get(_port) ?? DefaultPort, nodes);
         var adminPorts = new DevPorts(_adminPort.Name, "the console", run.Get(_adminPort) ?? DefaultAdminPort, nodes);
-        if (ports.Overlaps(adminPorts)) throw run.WrongUse($"--port {ports.First} and --admin-port {adminPorts.First} have to be at least {nodes} apart: each broker takes one of either.");
+        if (ports.Overlaps(adminPorts)) throw run.WrongUse($"--port {ports.First} and --admin-port {adminPorts.First} must be at least {nodes} apart, because each broker uses one port from each range.");
         var options = new DevOptions(nodes, ports, adminPorts, folder).Read(run, run.Get(_settings));
         var what = $"{DisplayFormat.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
         if (run.IsDryRun)
@@ -83,7 +83,7 @@ internal sealed class Dev : Verb
             $"  {raftlog} consume greetings",
             "",
         ]);
-        run.Terminal.Note("Ctrl-C stops it.");
+        run.Terminal.Note("Press Ctrl-C to stop.");
     }
 
     /// <summary>

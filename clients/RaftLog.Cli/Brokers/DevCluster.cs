@@ -32,7 +32,7 @@ internal sealed class DevCluster : IAsyncDisposable
             await new DevCluster(starts.Where(static start => start.IsCompletedSuccessfully).Select(static start => start.Result)).DisposeAsync();
             if (e is not BrokerStartException) throw;
             throw new CliException(
-                ExitCode.Failed, "The broker cannot start.", e.Message, "If another one runs already, stop it, or give this one its own --port, --admin-port and --data-dir.");
+                ExitCode.Failed, "The broker cannot start.", e.Message, "If another broker is already running, stop it, or use a different --port, --admin-port and --data-dir.");
         }
 
         async Task<BrokerServer> StartOneAsync(BrokerOptions broker)
@@ -62,7 +62,7 @@ internal sealed class DevCluster : IAsyncDisposable
     internal async Task WatchAsync(CancellationToken ct)
     {
         var ended = await Task.WhenAny(Brokers.Select(static broker => broker.Completion)).WaitAsync(ct);
-        throw new CliException(ExitCode.Failed, "A broker has failed.", ended.Exception?.InnerException?.Message ?? "It has stopped by itself.", "Mend that, and start it again.");
+        throw new CliException(ExitCode.Failed, "A broker has failed.", ended.Exception?.InnerException?.Message ?? "The broker stopped unexpectedly.", "Fix the problem, then run the command again.");
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(Drain)));

@@ -19,8 +19,8 @@ internal sealed class DevFolder(string location)
         return asked is null || asked == present ? present : throw new CliException(
             ExitCode.Conflict,
             $"Cannot run {DisplayFormat.Count(asked.Value, "broker")} here.",
-            $"{location} has the data of {present}.",
-            "Leave --nodes out, use --data-dir or --ephemeral, or delete that folder.");
+            $"{location} was created for {DisplayFormat.Count(present, "broker")}.",
+            "Omit --nodes, use --data-dir or --ephemeral, or delete that directory.");
     }
 
     /// <summary>Creates the directories. A new folder gets a .gitignore, since it is usually inside a project.</summary>

@@ -25,7 +25,7 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
     internal List<BrokerOptions> Read(Invocation run, string[] settings)
     {
         if (settings.Select(static setting => setting.Split('.', '=')[0].Trim()).Intersect(FixedSections, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } section)
-            throw run.WrongUse($"The section {section} is not for --set here. A broker that is configured freely: raftlog broker run");
+            throw run.WrongUse($"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run");
         return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.Checked(run, Parse(node, settings)).Options)];
     }
 

@@ -29,7 +29,7 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
             ExitCode.Failed,
             "The broker cannot start.",
             string.Join(' ', problems.Select(static each => each.Why)),
-            $"Stop what runs there, or give another {string.Join(" and ", problems.Select(static each => each.Option))}; 0 picks a free port.");
+            $"Stop the process that uses the port, or choose a different {string.Join(" and ", problems.Select(static each => each.Option))}; 0 picks a free port.");
     }
 
     private string? FindProblem()
@@ -44,7 +44,7 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
             catch (ListenException e)
             {
                 var why = e.Error == SocketError.AddressAlreadyInUse ? "is in use" : $"cannot be opened ({e.InnerException?.Message})";
-                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers take {First} to {OfNode(Nodes)} for {Purpose}.";
+                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers need ports {First} to {OfNode(Nodes)} for {Purpose}.";
             }
         }
 

@@ -56,5 +56,5 @@ internal static class MetadataFolders
     internal static List<string> UnknownPartitions(MetadataCopy copy, params IEnumerable<string> folders) =>
         [.. folders.SelectMany(folder => UnknownReplicas.List(StorageFolders.OpenDataDirectory(folder), copy.Image)).Distinct().Order(StringComparer.Ordinal)];
 
-    private static CliException InUse(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker runs there.", "Stop the broker first.");
+    private static CliException InUse(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker is running in this directory.", "Stop the broker first.");
 }

@@ -10,7 +10,7 @@ internal sealed class MetadataInspect : Verb
     public MetadataInspect()
         : base(
             "inspect",
-            "Compare the cluster metadata in data directories, best first.\nIt changes nothing. The best copy has the highest last term, then the highest last index.",
+            "Compare the cluster metadata in data directories, best first.\nThis command is read-only. The best copy has the highest last term, then the highest last index.",
             "raftlog broker metadata inspect .raftlog/node-1") =>
         Add(_folders);
 
@@ -24,10 +24,10 @@ internal sealed class MetadataInspect : Verb
                 ExitCode.Conflict,
                 "The data directories cannot be compared.",
                 $"{one.Location} belongs to cluster {one.ClusterId}, and {other.Location} to cluster {other.ClusterId}.",
-                "Name the directories of one cluster.");
+                "Specify directories from the same cluster.");
         }
 
-        run.Output.List("MetadataCopyList", copies.Select(RowOf), whenEmpty: "No data directory was named.");
+        run.Output.List("MetadataCopyList", copies.Select(RowOf), whenEmpty: "No data directory was specified.");
         if (copies is [{ IsUsable: true } best, _, ..]) run.Terminal.Note($"The best of these copies is {best.Location}.");
         return Task.CompletedTask;
 

@@ -10,7 +10,7 @@ internal sealed class MetadataRecover : Verb
     public MetadataRecover()
         : base(
             "recover",
-            "Continue the cluster metadata from one data directory, after the majority of its voters is lost.\n"
+            "Recover the cluster metadata from one data directory after losing a majority of the voters.\n"
             + "Metadata changes that this directory lacks are lost. Run it on one directory only: see docs/operating/lost-majority.md.",
             "raftlog broker metadata recover .raftlog/node-1 --dry-run",
             "raftlog broker metadata recover .raftlog/node-1") =>
@@ -34,8 +34,8 @@ internal sealed class MetadataRecover : Verb
         row.Add("unknownPartitions", Cell.List(unknown));
         run.Terminal.Note(Risks(copy, unknown));
         return run.ConfirmAndApplyAsync("MetadataRecovery", new Change(
-            $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and give up all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
-            $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin by themselves.",
+            $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and discard all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
+            $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin automatically.",
             row,
             () =>
             {
@@ -51,7 +51,7 @@ internal sealed class MetadataRecover : Verb
         yield return $"This copy lists {DisplayFormat.Count(copy.Image.TopicsById.Count, "topic")} and {DisplayFormat.Count(copy.Image.Brokers.Count, "broker")}. Its voters are {string.Join(", ", copy.Voters)}.";
         yield return $"Changes {since} are lost: topics, partitions, reassignments, configs, quotas, users and ACLs. Deleted users and ACLs come back. No records are deleted.";
         if (unknown.Count > 0) yield return $"These partitions are on this disk but not in its metadata, and will not be served: {string.Join(", ", unknown)}.";
-        if (copy.State == MetadataCopyState.Refilling) yield return "This copy was still being refilled, and may be much older than the other brokers' copies.";
+        if (copy.State == MetadataCopyState.Refilling) yield return "This copy was still being rebuilt from other replicas, and may be much older than the other brokers' copies.";
         if (copy.State == MetadataCopyState.Superseded) yield return "Another directory was recovered before. This recovery replaces that one, and all changes since.";
     }
 }

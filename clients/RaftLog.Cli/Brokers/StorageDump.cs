@@ -13,15 +13,15 @@ internal sealed class StorageDump : Verb
     private const string Heading = "       INDEX    TERM  KIND                OFFSET  RECORDS        SIZE  APPENDED                  DETAIL";
 
     private readonly Argument<string> _folder = Values.Name("folder", "A broker's data directory.");
-    private readonly Argument<string> _log = Values.Name("log", "A partition such as orders-0, or the name of its folder.");
-    private readonly Option<bool> _records = new("--records") { Description = "Also the records in each batch." };
-    private readonly Option<long?> _from = Values.Of<long?>("--from-offset", "N", "Begin with the entry that has this offset.", static text => Values.ParseNumber(text, 0));
-    private readonly Option<int?> _count = Values.Number("--count", "End after so many entries.", 1, int.MaxValue, "-n");
+    private readonly Argument<string> _log = Values.Name("log", "A partition such as orders-0, or the name of its directory.");
+    private readonly Option<bool> _records = new("--records") { Description = "Also print the records in each batch." };
+    private readonly Option<long?> _from = Values.Of<long?>("--from-offset", "N", "Start at the entry that contains this offset.", static text => Values.ParseNumber(text, 0));
+    private readonly Option<int?> _count = Values.Number("--count", "Stop after N entries.", 1, int.MaxValue, "-n");
 
     public StorageDump()
         : base(
             "dump",
-            "Print the entries of one log, from its files.\nIt changes nothing, and goes on behind damage. It also shows what is not committed, or was aborted.",
+            "Print the entries of one log from its segment files.\nThis command is read-only and continues past corrupt entries. Uncommitted and aborted entries are included.",
             "raftlog broker storage dump .raftlog/node-1 orders-0 --records")
     {
         Add(_folder);
@@ -36,7 +36,7 @@ internal sealed class StorageDump : Verb
         var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
         var log = Find(directory.Logs, run.Get(_log), folder);
-        if (StorageFolders.IsInUse(folder)) run.Terminal.Note("A broker runs there: what it writes and deletes meanwhile may look like damage.");
+        if (StorageFolders.IsInUse(folder)) run.Terminal.Note("A broker is running in this directory. Its concurrent writes and deletions may be reported as corruption.");
         var (from, left, hasRecords) = (run.Get(_from) ?? 0, run.Get(_count) ?? long.MaxValue, run.Get(_records));
         run.Output.Begin("EntryList");
         if (run.Output.IsForPeople && !run.Terminal.IsQuiet) WriteLine(run, Heading);
@@ -60,8 +60,8 @@ internal sealed class StorageDump : Verb
         return found is [var one] ? one : throw new CliException(
             found.Count == 0 ? ExitCode.NotFound : ExitCode.Conflict,
             $"The log {name} cannot be found.",
-            found.Count == 0 ? $"{folder} has no such folder." : $"It may be any of {string.Join(", ", found)}.",
-            $"See which there are: raftlog broker storage verify {folder} -o wide");
+            found.Count == 0 ? $"{folder} has no log with that name." : $"The name is ambiguous. It matches {string.Join(", ", found)}.",
+            $"List the logs: raftlog broker storage verify {folder} -o wide");
     }
 
     private static Row RowOf(in StoredEntry stored, ReadOnlySpan<byte> payload, bool hasRecords)

@@ -14,9 +14,9 @@ internal static class StorageFolders
         var below = Directory.Exists(folder) ? Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal).FirstOrDefault(IsDataDirectory) : null;
         throw new CliException(
             ExitCode.NotFound,
-            $"{folder} is no data directory.",
-            Directory.Exists(folder) ? $"It has no {DataDirectory.MetaPath}." : "There is no such folder.",
-            below is null ? "Name the folder of node.dataDir." : $"There is one below it: {below}");
+            $"{folder} is not a data directory.",
+            Directory.Exists(folder) ? $"It does not contain {DataDirectory.MetaPath}." : "The directory does not exist.",
+            below is null ? "Specify the directory that is configured as node.dataDir." : $"Use the data directory inside it: {below}");
     }
 
     /// <summary>Detects a running broker by its exclusive lock on the lock file.</summary>
@@ -39,9 +39,9 @@ internal static class StorageFolders
         List<Finding> damage = [.. findings.Where(static finding => finding.IsDamage)];
         return new CliException(
             ExitCode.Failed,
-            $"{folder} is damaged in {DisplayFormat.Count(damage.Count, "place")}.",
+            $"{folder} is corrupt in {DisplayFormat.Count(damage.Count, "place")}.",
             $"{damage[0]}",
-            "Keep a copy. A broker repairs a corrupt log from the other replicas; without any, see docs/operating/corruption.md.");
+            "Back up the directory. A broker repairs a corrupt log from the other replicas; if there are none, see docs/operating/corruption.md.");
     }
 
     private static bool IsDataDirectory(string folder) => File.Exists(Path.Combine(folder, DataDirectory.MetaPath)) || File.Exists(Path.Combine(folder, StateJournal.Path));

@@ -5,12 +5,12 @@ namespace RaftLog.Cli.Brokers;
 /// <summary><c>raftlog broker storage verify</c></summary>
 internal sealed class StorageVerify : Verb
 {
-    private readonly Argument<string> _folder = Values.Name("folder", "The data directory of a broker that is stopped.");
+    private readonly Argument<string> _folder = Values.Name("folder", "The data directory of a stopped broker.");
 
     public StorageVerify()
         : base(
             "verify",
-            "Read all logs of a data directory, and check them against their checksums.\nIt changes nothing. Damage ends it with exit code 1; what a crash has left and a start puts right does not.",
+            "Verify the checksums of all logs in a data directory.\nThis command is read-only. It exits with code 1 if it finds corruption. Crash leftovers that the broker repairs at startup are not errors.",
             "raftlog broker storage verify .raftlog/node-1") =>
         Add(_folder);
 
@@ -19,7 +19,7 @@ internal sealed class StorageVerify : Verb
         var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
         if (StorageFolders.IsInUse(folder))
-            throw new CliException(ExitCode.Conflict, $"{folder} cannot be verified now.", "A broker runs there, and what it writes and deletes would look like damage.", "Stop it first, or verify a copy.");
+            throw new CliException(ExitCode.Conflict, $"{folder} cannot be verified now.", "A broker is running in this directory. Its concurrent writes and deletions would be reported as corruption.", "Stop the broker first, or verify a copy.");
 
         var logs = new List<LogSummary>();
         foreach (var name in directory.Logs)

@@ -5,9 +5,9 @@ namespace RaftLog.Cli.Completion;
 /// </summary>
 /// <param name="shell">The shell's name, which also names its embedded script.</param>
 /// <param name="example">The command that installs the script.</param>
-internal sealed class CompletionVerb(string shell, string example) : Verb(shell, $"Print the script for {shell}.", example)
+internal sealed class CompletionVerb(string shell, string example) : Verb(shell, $"Print the completion script for {shell}.", example)
 {
-    internal static Command ForAllShells() => new("completion", "Have a shell complete commands, topics and groups.")
+    internal static Command ForAllShells() => new("completion", "Set up shell completion for commands, topics and groups.")
     {
         new CompletionVerb("bash", "raftlog completion bash > ~/.local/share/bash-completion/completions/raftlog"),
         new CompletionVerb("zsh", "raftlog completion zsh > \"${fpath[1]}/_raftlog\""),

@@ -63,7 +63,7 @@ internal static class AdminApiCall
                 var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
                 var answer = Read(endpoint.Url, status, body, shape);
                 if (settings.IsAdminUrlGuessed && meant is null)
-                    run.Terminal.Note($"{settings.BootstrapServers} does not say which cluster it is. This is the answer of {endpoint.Url}; if that is another cluster, use --admin-url.");
+                    run.Terminal.Note($"Cannot get the cluster id from {settings.BootstrapServers}. Showing the response from {endpoint.Url}; if that endpoint belongs to another cluster, use --admin-url.");
                 return (urls[i], answer);
             }
             catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
@@ -82,7 +82,7 @@ internal static class AdminApiCall
         }
         catch (JsonException)
         {
-            throw new CliException(ExitCode.Failed, $"The answer of {url} cannot be read.", "It is of a later release, or not of RaftLog.", "Use this program in the brokers' release, and check --admin-url.");
+            throw new CliException(ExitCode.Failed, $"Cannot parse the response from {url}.", "The endpoint runs a newer release, or is not a RaftLog broker.", "Use the same release of this tool as the brokers, and check --admin-url.");
         }
     }
 
@@ -91,17 +91,17 @@ internal static class AdminApiCall
         if (ProblemIn(body) is not var (detail, code) || (status == HttpStatusCode.NotFound && code == ErrorCode.InvalidRequest.ProtocolName()))
         {
             return new CliException(
-                ExitCode.Failed, $"{url} cannot answer that.", $"It is not RaftLog's admin endpoint, or that of an earlier release. (HTTP {(int)status})", "Check --admin-url.");
+                ExitCode.Failed, $"{url} does not support this request.", $"It is not a RaftLog admin endpoint, or it runs an older release. (HTTP {(int)status})", "Check --admin-url.");
         }
 
         var (exitCode, advice) = status switch
         {
-            HttpStatusCode.NotFound => (ExitCode.NotFound, "'topic list' and 'group list' show what there is."),
-            HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Try again, or ask another broker with --admin-url."),
+            HttpStatusCode.NotFound => (ExitCode.NotFound, "Check the name with 'topic list' or 'group list'."),
+            HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Retry, or select another broker with --admin-url."),
             HttpStatusCode.Conflict => (ExitCode.Conflict, "Resolve the conflict, then try again."),
             HttpStatusCode.BadRequest => (ExitCode.WrongUse, "Check the command line."),
-            _ => (ExitCode.Failed, "Look at that broker's log."),
+            _ => (ExitCode.Failed, "Check that broker's log."),
         };
-        return new CliException(exitCode, $"The admin endpoint {url} has no answer.", $"{detail} ({code})", advice) { Code = code };
+        return new CliException(exitCode, $"The admin endpoint {url} returned an error.", $"{detail} ({code})", advice) { Code = code };
     }
 }

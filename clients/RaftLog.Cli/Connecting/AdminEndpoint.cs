@@ -69,19 +69,19 @@ internal sealed class AdminEndpoint : IDisposable
                 ? (response.StatusCode, body)
                 : throw new CliException(
                     ExitCode.NotAuthorized,
-                    $"The admin endpoint {Url} refuses.",
+                    $"The admin endpoint {Url} denied access.",
                     response.StatusCode == HttpStatusCode.Forbidden
-                        ? $"{AdminApiCall.ProblemIn(body)?.Detail ?? "This user may not look at the cluster."} (HTTP 403)"
-                        : "It wants a valid login. (HTTP 401)",
-                    $"Use --sasl-user with a user who may {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to this machine.");
+                        ? $"{AdminApiCall.ProblemIn(body)?.Detail ?? "This user is not authorized to describe the cluster."} (HTTP 403)"
+                        : "Authentication failed: credentials are missing or invalid. (HTTP 401)",
+                    $"Use --sasl-user with a user who is authorized to {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to localhost.");
         }
         catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !ct.IsCancellationRequested))
         {
             throw new CliException(
                 ExitCode.CannotConnect,
                 $"Cannot reach the admin endpoint {Url}.",
-                _distrust ?? (e is HttpRequestException ? e.Message : "It does not answer in time."),
-                "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
+                _distrust ?? (e is HttpRequestException ? e.Message : "The request timed out."),
+                "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka does not.");
         }
     }
 

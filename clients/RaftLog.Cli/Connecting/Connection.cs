@@ -48,7 +48,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         }
         catch (RaftLogException e) when (Failures.Explain(e) is var failure)
         {
-            var what = $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "log in at" : "reach")} {settings.BootstrapServers}.";
+            var what = $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
             throw new CliException(failure.ExitCode, what, failure.Why, failure.Advice) { Code = failure.Code };
         }
     }
@@ -89,7 +89,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         }
 
         var user = settings[Options.SaslUser];
-        var prompt = first is null ? $"Password of {user}" : $"Password of {user} at {settings.BootstrapServers}";
+        var prompt = first is null ? $"Password for {user}" : $"Password for {user} at {settings.BootstrapServers}";
         var password = SecretOf(Options.SaslPasswordFile) ?? (run.CliEnvironment.IsInTerminal ? await run.Terminal.AskSecretAsync(prompt, run.Token) : "");
         return password.Length > 0 ? sasl with { Username = user, Password = password } : throw Missing($"password for {user}", Options.SaslPasswordFile);
     }
@@ -111,7 +111,7 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
 
     private CliException Missing(string secret, Setting file) => new(
         ExitCode.WrongUse,
-        "Cannot log in.",
-        $"There is no {secret}.",
-        first is null ? $"Name a file with it by {file.Option.Name}, or set {SecretVariable(file)}." : $"Name a file with it as {file.Key} in the profile of {settings.BootstrapServers}.");
+        "Cannot authenticate.",
+        $"No {secret} was provided.",
+        first is null ? $"Use {file.Option.Name}, or set {SecretVariable(file)}." : $"Set {file.Key} in the profile for {settings.BootstrapServers}.");
 }

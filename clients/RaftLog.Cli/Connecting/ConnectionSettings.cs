@@ -110,22 +110,22 @@ internal sealed class ConnectionSettings
             if (ProblemWith(setting, value) is { } problem) throw Wrong($"{setting.Key} (from {source}) {problem}.");
         }
 
-        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw Wrong("There is a --tls-key, and no --tls-cert that it belongs to.");
-        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw Wrong("This --sasl-mechanism takes a --sasl-user.");
+        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw Wrong("--tls-key requires --tls-cert.");
+        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw Wrong("This --sasl-mechanism requires --sasl-user.");
         if (Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !HasTls && !IsOn(_options.AllowUnencryptedSecrets))
-            throw Wrong("PLAIN and OAUTHBEARER show their secret to everybody on the way: add --tls, or --allow-unencrypted-secrets if that does no harm.");
+            throw Wrong("PLAIN and OAUTHBEARER send the secret in clear text: add --tls, or --allow-unencrypted-secrets on a trusted network.");
         return this;
     }
 
     private string? ProblemWith(Setting setting, string value)
     {
-        if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', and must be true or false";
-        if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', and must be one of {string.Join(", ", Mechanisms.Keys)}";
+        if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', but must be true or false";
+        if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', but must be one of {string.Join(", ", Mechanisms.Keys)}";
 
         // Do not echo addresses in errors: they may contain passwords.
         if (setting == _options.AdminUrl)
-            return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be like http://localhost:9644, without a login";
-        return setting != _options.BootstrapServers || AreBrokers(value) ? null : "must be like localhost:9092 or node1:9092,node2:9092";
+            return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be a URL such as http://localhost:9644, without credentials";
+        return setting != _options.BootstrapServers || AreBrokers(value) ? null : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
     }
 
     private static bool AreBrokers(string servers)
@@ -140,5 +140,5 @@ internal sealed class ConnectionSettings
         }
     }
 
-    private static CliException Wrong(string why) => new(ExitCode.WrongUse, "The settings of the connection are wrong.", why, "See them all: raftlog --help");
+    private static CliException Wrong(string why) => new(ExitCode.WrongUse, "Invalid connection settings.", why, "List the connection options: raftlog --help");
 }

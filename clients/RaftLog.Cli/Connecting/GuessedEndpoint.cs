@@ -16,7 +16,7 @@ internal static class GuessedEndpoint
     internal static async Task<string?> MeantClusterAsync(Invocation run)
     {
         var options = await run.Connection.ClientOptionsAsync();
-        var id = await BestEffortQuery.AskAsync(run, "The cluster's brokers", async ct =>
+        var id = await BestEffortQuery.AskAsync(run, "the cluster id", async ct =>
         {
             await using var client = new RaftLogClient(options);
             await client.ConnectAsync(ct);
@@ -42,9 +42,9 @@ internal static class GuessedEndpoint
 
         return new CliException(
             ExitCode.WrongUse,
-            $"The admin endpoint {endpoint.Url} is of another cluster.",
+            $"The admin endpoint {endpoint.Url} belongs to another cluster.",
             $"It belongs to cluster {found}, and {run.Connection.Settings.BootstrapServers} to cluster {meant}.",
-            "Name the right one with --admin-url. Only RaftLog has this endpoint; Apache Kafka has not.");
+            "Specify the correct endpoint with --admin-url. Only RaftLog has this endpoint; Apache Kafka does not.");
     }
 
     /// <summary>Reads only <c>clusterId</c>, so it works with the overview of any release.</summary>

@@ -77,7 +77,7 @@ internal sealed class Bundle(CancellationToken ct)
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            LeaveOut(name, $"There was no answer within {DisplayFormat.Duration(PartMax)}.");
+            LeaveOut(name, $"Timed out after {DisplayFormat.Duration(PartMax)}.");
         }
         catch (Exception e) when (Failures.Explain(e) is { } failure)
         {

@@ -9,7 +9,7 @@ namespace RaftLog.Cli.Debugging;
 /// <summary>Collects the contents of a <see cref="Bundle"/>. It reads no records, and brokers do not return sensitive configs.</summary>
 internal static class BundleParts
 {
-    private const string NoLeader = "No leader of the metadata answers.";
+    private const string NoLeader = "The controller did not respond.";
 
     private static readonly (string Path, string File)[] Pages = [("metrics", "metrics.txt"), ("readyz?verbose", "readyz.txt"), ("restartz", "restartz.txt")];
 
@@ -23,7 +23,7 @@ internal static class BundleParts
         if (survey.Moves is { } moves) bundle.Add("moves.json", "MoveList", ClusterRows.Moves(moves));
         else bundle.LeaveOut("moves.json", NoLeader);
         foreach (var broker in survey.Cluster.Brokers.Where(broker => !survey.LogDirs.ContainsKey(broker.Id)))
-            bundle.LeaveOut(ConfigsFile(broker.Id), broker.IsFenced ? "The broker is down." : "The broker does not answer.");
+            bundle.LeaveOut(ConfigsFile(broker.Id), broker.IsFenced ? "The broker is down." : "The broker did not respond.");
         return Task.WhenAll(
         [
             bundle.AddAsync("features.json", "FeatureList", async ct => ClusterRows.Features(await admin.DescribeFeaturesAsync(ct))),
@@ -46,7 +46,7 @@ internal static class BundleParts
             var (status, body) = await endpoint.GetAsync(page.Path, ct);
             return status is HttpStatusCode.OK or HttpStatusCode.ServiceUnavailable
                 ? body
-                : throw new CliException(ExitCode.Failed, $"{endpoint.Url} has no {page.Path}.", $"It answers HTTP {(int)status}.", "Check --admin-url.");
+                : throw new CliException(ExitCode.Failed, $"{endpoint.Url} did not serve {page.Path}.", $"The response was HTTP {(int)status}.", "Check --admin-url.");
         })));
     }
 

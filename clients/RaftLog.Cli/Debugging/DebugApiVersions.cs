@@ -3,12 +3,12 @@ namespace RaftLog.Cli.Debugging;
 /// <summary><c>raftlog debug api-versions</c></summary>
 internal sealed class DebugApiVersions : Verb
 {
-    private readonly Option<int?> _broker = Values.Number("--broker", "Ask only the broker of this number.", 0);
+    private readonly Option<int?> _broker = Values.Number("--broker", "Query only the broker with this id.", 0);
 
     public DebugApiVersions()
         : base(
             "api-versions",
-            "List the requests that the brokers serve, with their versions.\nWhere brokers differ, as during an upgrade, a request has several lines.",
+            "List the Kafka APIs and versions that the brokers support.\nIf brokers differ, for example during an upgrade, an API has several rows.",
             "raftlog debug api-versions",
             "raftlog debug api-versions --broker 1") => Add(_broker);
 
@@ -26,6 +26,6 @@ internal sealed class DebugApiVersions : Verb
             { "versionMax", api.Key.VersionMax },
             { "brokers", Cell.List(api) },
         });
-        run.Output.List("ApiVersionList", rows, "No broker runs.");
+        run.Output.List("ApiVersionList", rows, "No brokers are running.");
     }
 }

@@ -7,13 +7,13 @@ namespace RaftLog.Cli.Debugging;
 /// <summary><c>raftlog debug bundle</c></summary>
 internal sealed class DebugBundle : Verb
 {
-    private readonly Option<string?> _file = Values.Text("--file", "FILE", "The zip file, which must not exist; by default raftlog-bundle-TIME.zip.");
-    private readonly Option<Uri[]> _endpoints = Values.Many("--endpoint", "URL", "The admin endpoint of a broker, once for each; by default that of --admin-url.", ParseUrl);
+    private readonly Option<string?> _file = Values.Text("--file", "FILE", "The zip file to create. It must not exist. Default: raftlog-bundle-TIME.zip.");
+    private readonly Option<Uri[]> _endpoints = Values.Many("--endpoint", "URL", "A broker's admin endpoint. Repeat for each broker. Default: --admin-url.", ParseUrl);
 
     public DebugBundle()
         : base(
             "bundle",
-            "Write the cluster's state, configs, metrics and health into a zip file.\nIt has no records and no secrets, but the names of topics, groups, users and hosts.",
+            "Write the cluster's state, configs, metrics and health into a zip file.\nThe bundle contains topic, group, user and host names, but no records or secrets.",
             "raftlog debug bundle",
             "raftlog debug bundle --file outage.zip")
     {
@@ -25,8 +25,8 @@ internal sealed class DebugBundle : Verb
     {
         var now = DateTimeOffset.UtcNow;
         var path = run.CliEnvironment.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
-        if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} exists.", "Name another --file.");
-        if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"There is no folder {Path.GetDirectoryName(path)}.");
+        if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} already exists.", "Choose a different --file.");
+        if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"Directory {Path.GetDirectoryName(path)} does not exist.");
         var bundle = new Bundle(run.Token);
         var survey = await SurveyAsync(run, bundle);
         var row = new Row { { "file", path } };
@@ -85,5 +85,5 @@ internal sealed class DebugBundle : Verb
 
     private static Uri ParseUrl(string text) => Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
         ? url
-        : throw new FormatException("like http://localhost:9644, without a login");
+        : throw new FormatException("a URL such as http://localhost:9644, without credentials");
 }

@@ -10,10 +10,10 @@ internal sealed class DebugPing : Verb
 {
     private const int CountDefault = 5;
 
-    private readonly Option<int?> _count = Values.Number("--count", $"How often each broker is asked; {CountDefault} by default.", 1, 100_000, "-n");
+    private readonly Option<int?> _count = Values.Number("--count", $"The number of requests per broker. Default: {CountDefault}.", 1, 100_000, "-n");
 
     public DebugPing()
-        : base("ping", "Reach each broker at the address that it gives to clients, and time its answers.", "raftlog debug ping", "raftlog debug ping -n 100") => Add(_count);
+        : base("ping", "Measure the round-trip time to each broker's advertised address.", "raftlog debug ping", "raftlog debug ping -n 100") => Add(_count);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -26,7 +26,7 @@ internal sealed class DebugPing : Verb
             ExitCode.CannotConnect,
             $"{failed.Count} of {DisplayFormat.Count(brokers.Count, "broker")} cannot be reached.",
             $"Broker {first.Broker.Id}: {first.Problem}",
-            first.Broker.IsFenced ? "Start it." : "Clients go to the address that a broker advertises, not to --bootstrap-servers: check that it is right from here.");
+            first.Broker.IsFenced ? "Start the broker." : "Clients connect to a broker's advertised address, not to --bootstrap-servers. Check that the address is reachable from this machine.");
     }
 
     /// <summary>Bypasses the client's retries, which would hide connection problems.</summary>

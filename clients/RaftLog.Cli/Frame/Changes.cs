@@ -10,12 +10,12 @@ internal static class Changes
         {
             var others = changes.Count > 1 ? $", and {DisplayFormat.Count(changes.Count - 1, "more change")}" : "";
             throw new CliException(
-                ExitCode.WrongUse, "Nothing was changed.", $"This would {changes[0].Plan}{others}, and there is no terminal to ask at.", "Add --yes to do it, or --dry-run to see it.");
+                ExitCode.WrongUse, "Nothing was changed.", $"This would {changes[0].Plan}{others}. Confirmation is required, but stdin is not a terminal.", "Add --yes to confirm, or --dry-run to preview.");
         }
 
         foreach (var change in changes) run.Terminal.Show([$"This will {change.Plan}.", .. Table.Below(change.Row, isWide: false)]);
-        if (!await run.Terminal.AgreesAsync(cluster is null ? "Go on?" : $"Go on, at {cluster}?", run.Token))
-            throw new CliException(ExitCode.Failed, "Nothing was changed.", "The answer was not yes.", "Answer y, or add --yes.");
+        if (!await run.Terminal.AgreesAsync(cluster is null ? "Continue?" : $"Continue on {cluster}?", run.Token))
+            throw new CliException(ExitCode.Failed, "Nothing was changed.", "The change was not confirmed.", "Answer y, or add --yes.");
     }
 
     internal static async Task ApplyAsync(Invocation run, string kind, IReadOnlyList<Change> changes)
@@ -48,7 +48,7 @@ internal static class Changes
         foreach (var failure in failures) run.Terminal.Fail(run.Advise(failure));
         var isOneReason = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
         throw new CliException(
-            isOneReason ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "Each has its reason above.", "Repeat only those that failed.");
+            isOneReason ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "See the errors above.", "Retry only the failed changes.");
     }
 
     private static async Task<CliException?> TryAsync(Change change)

@@ -42,7 +42,7 @@ internal static class CliProgram
         }
         catch (IOException e)
         {
-            new Terminal(cliEnvironment).Fail(new CliException(ExitCode.Failed, "The results cannot be written.", e.Message, "Check where stdout leads."));
+            new Terminal(cliEnvironment).Fail(new CliException(ExitCode.Failed, "Cannot write to stdout.", e.Message, "Check the file or pipe that stdout is redirected to."));
             return (int)ExitCode.Failed;
         }
     }
@@ -56,16 +56,16 @@ internal static class CliProgram
         }
         catch (OperationCanceledException) when (run.Token.IsCancellationRequested)
         {
-            const string Advice = "What was asked of the cluster may be done all the same: look before you repeat it.";
+            const string Advice = "The cluster may still have applied the request, so check before you retry.";
             return run.IsInterrupted
                 ? new CliException(ExitCode.Interrupted, $"{CommandTree.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
-                : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The time of --timeout is over.", $"Allow more time. {Advice}");
+                : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The --timeout expired.", $"Increase --timeout. {Advice}");
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))
         {
             run.Terminal.Detail(e.ToString().Split('\n'));
             return Failures.Explain(e) is { } failure ? run.Advise(failure) : new CliException(
-                ExitCode.Failed, $"{CommandTree.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and report what that shows.");
+                ExitCode.Failed, $"{CommandTree.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and include the output in a bug report.");
         }
     }
 }

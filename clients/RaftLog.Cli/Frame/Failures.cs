@@ -28,7 +28,7 @@ internal static class Failures
         CliException explained => explained,
         RaftLogException failure => Explain(failure),
         IOException or UnauthorizedAccessException =>
-            new CliException(ExitCode.Failed, "A file cannot be used.", exception.Message, "Check its path, its permissions, and that the disk has room."),
+            new CliException(ExitCode.Failed, "A file operation failed.", exception.Message, "Check the path, the file permissions and the free disk space."),
         _ => null,
     };
 
@@ -58,15 +58,15 @@ internal static class Failures
     /// <summary>Returns CLI-specific advice for an error code, or null if there is none.</summary>
     private static string? AdviceFor(ErrorCode code) => code switch
     {
-        ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker runs there. To start one on this machine: raftlog dev",
-        ErrorCode.UnknownTopicOrPartition => "See which topics there are: raftlog topic list",
-        ErrorCode.BrokerNotAvailable => "See which brokers there are: raftlog cluster nodes",
-        ErrorCode.TransactionalIdNotFound => "See which ids there are: raftlog txn list",
-        ErrorCode.GroupIdNotFound => "See which groups there are: raftlog group list",
-        ErrorCode.TopicAlreadyExists => "Choose another name, or take the topic as it is: raftlog topic create --if-not-exists",
-        ErrorCode.InvalidConfig => "See the configs of a topic and their values: raftlog topic config get TOPIC --all",
-        ErrorCode.InvalidReplicationFactor => "Ask for no more replicas than the cluster has brokers.",
-        ErrorCode.NonEmptyGroup => "Stop the group's consumers first. See who they are: raftlog group describe GROUP",
+        ErrorCode.NetworkException => "Check --bootstrap-servers, and that a broker is running at that address. To start one on this machine: raftlog dev",
+        ErrorCode.UnknownTopicOrPartition => "List the topics: raftlog topic list",
+        ErrorCode.BrokerNotAvailable => "List the brokers: raftlog cluster nodes",
+        ErrorCode.TransactionalIdNotFound => "List the transactional ids: raftlog txn list",
+        ErrorCode.GroupIdNotFound => "List the groups: raftlog group list",
+        ErrorCode.TopicAlreadyExists => "Choose another name, or keep the existing topic: raftlog topic create --if-not-exists",
+        ErrorCode.InvalidConfig => "List a topic's configs and their values: raftlog topic config get TOPIC --all",
+        ErrorCode.InvalidReplicationFactor => "Use a replication factor that does not exceed the number of brokers.",
+        ErrorCode.NonEmptyGroup => "Stop the group's consumers first. List them: raftlog group describe GROUP",
         _ => null,
     };
 }

@@ -3,19 +3,19 @@ namespace RaftLog.Cli;
 /// <summary>The options shared by all commands, apart from <see cref="ConnectionOptions"/>.</summary>
 internal sealed class GlobalOptions
 {
-    internal Option<OutputFormat> Output { get; } = Values.Choice<OutputFormat>("--output", "How results are printed; table by default.", "-o");
+    internal Option<OutputFormat> Output { get; } = Values.Choice<OutputFormat>("--output", "The output format. Default: table.", "-o");
 
-    internal Option<bool> Quiet { get; } = new("--quiet", "-q") { Description = "Print only the first column of a table, and no notes." };
+    internal Option<bool> Quiet { get; } = new("--quiet", "-q") { Description = "Print only the first column of a table, and no informational messages." };
 
-    internal Option<bool> Verbose { get; } = new("--verbose", "-v") { Description = "Tell on stderr what goes on." };
+    internal Option<bool> Verbose { get; } = new("--verbose", "-v") { Description = "Print diagnostic details to stderr." };
 
-    internal Option<bool> NoColor { get; } = new("--no-color") { Description = "No colours, as with the variable NO_COLOR." };
+    internal Option<bool> NoColor { get; } = new("--no-color") { Description = "Disable colors. Same as setting NO_COLOR." };
 
-    internal Option<TimeSpan?> Timeout { get; } = Values.Duration("--timeout", "Give up after this time, such as 10s, with exit code 124.");
+    internal Option<TimeSpan?> Timeout { get; } = Values.Duration("--timeout", "Exit with code 124 if the command takes longer than this, for example 10s.");
 
-    internal Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask before something is destroyed." };
+    internal Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Skip confirmation prompts." };
 
-    internal Option<bool> DryRun { get; } = new("--dry-run") { Description = "Say what would be changed, and change nothing." };
+    internal Option<bool> DryRun { get; } = new("--dry-run") { Description = "Preview changes without applying them." };
 
     internal IEnumerable<Option> All => [Output, Quiet, Verbose, NoColor, Timeout, Yes, DryRun];
 }

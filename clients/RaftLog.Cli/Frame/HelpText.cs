@@ -12,8 +12,8 @@ internal static class HelpText
 
     private const string ExitCodes = """
         Exit codes:
-          0 done, 1 failed, 2 wrong use, 3 cannot connect, 4 not authorized, 5 not found, 6 conflict,
-          124 --timeout is over, 130 interrupted
+          0 success, 1 failure, 2 usage error, 3 cannot connect, 4 not authorized, 5 not found, 6 conflict,
+          124 --timeout expired, 130 interrupted
 
         """;
 
@@ -31,7 +31,7 @@ internal static class HelpText
         Section(text, "Arguments", command.Arguments.Select(static a => (a.Name.ToUpperInvariant(), a.Description)));
         Section(text, "Options", command.Options.Where(static o => !o.Hidden).Select(static o => (NameOf(o), o.Description)));
         if (command is Verb verb) text.Append("\nExamples:\n").AppendJoin("", verb.Examples.Select(static example => $"  {example}\n"));
-        return text.Append('\n').Append(command is CommandTree ? ExitCodes : "The options of all commands, and the exit codes: raftlog --help\n").ToString();
+        return text.Append('\n').Append(command is CommandTree ? ExitCodes : "Global options and exit codes: raftlog --help\n").ToString();
     }
 
     private static string NameOf(Argument argument)

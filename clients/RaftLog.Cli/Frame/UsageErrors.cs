@@ -6,7 +6,7 @@ namespace RaftLog.Cli;
 internal static class UsageErrors
 {
     internal static CliException Of(Command command, string why) =>
-        new(ExitCode.WrongUse, $"Wrong use of {CommandTree.PathOf(command)}.", why, $"{CommandTree.PathOf(command)} --help");
+        new(ExitCode.WrongUse, $"Invalid usage of {CommandTree.PathOf(command)}.", why, $"{CommandTree.PathOf(command)} --help");
 
     /// <summary>Returns the first usage error, or null if there is none.</summary>
     internal static CliException? In(ParseResult line) => ReasonIn(line) is { } why ? Of(line.CommandResult.Command, why) : null;
@@ -17,15 +17,15 @@ internal static class UsageErrors
         if (UnknownOption(line) is { } option)
         {
             var known = HelpText.OptionsOf(command).Select(static o => o.Name);
-            return $"There is no option {option}.{Hint(option, known)}";
+            return $"Unknown option {option}.{Hint(option, known)}";
         }
 
         if (command is not Verb)
         {
             List<string> names = [.. command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name)];
             return line.UnmatchedTokens is [var word, ..]
-                ? $"There is no command '{word}'.{Hint(word, names)}"
-                : $"It takes one of these commands: {string.Join(", ", names)}.";
+                ? $"Unknown command '{word}'.{Hint(word, names)}"
+                : $"Specify one of these commands: {string.Join(", ", names)}.";
         }
 
         if (line.UnmatchedTokens is [var surplus, ..]) return $"'{surplus}' is one word too many.";

@@ -23,7 +23,7 @@ internal static class UserFile
         catch (UnreadableTextException e)
         {
             // Omit the exception's message: it quotes a byte that may be part of a secret.
-            throw Unusable(what, $"{path}:{e.Line}:{e.Column} is neither UTF-8 nor what a byte order mark says; save the file as UTF-8.");
+            throw Unusable(what, $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8.");
         }
     }
 
@@ -41,9 +41,9 @@ internal static class UserFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unusable(what, e is FileNotFoundException or DirectoryNotFoundException ? $"There is no file {path}." : Directory.Exists(path) ? $"{path} is a folder." : e.Message);
+            throw Unusable(what, e is FileNotFoundException or DirectoryNotFoundException ? $"File not found: {path}." : Directory.Exists(path) ? $"{path} is a directory." : e.Message);
         }
     }
 
-    private static CliException Unusable(string what, string why) => new(ExitCode.WrongUse, $"The file of {what} cannot be used.", why, "Check that it is the right file.");
+    private static CliException Unusable(string what, string why) => new(ExitCode.WrongUse, $"Cannot read the file for {what}.", why, "Check that it is the right file.");
 }

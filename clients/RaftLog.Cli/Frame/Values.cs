@@ -17,7 +17,7 @@ internal static class Values
     /// <param name="name">The option name, including dashes.</param>
     /// <param name="valueName">The value's placeholder in the help.</param>
     /// <param name="description">One sentence of help text.</param>
-    /// <param name="parse">Parses the value, or throws a <see cref="FormatException"/> whose message completes "it must be".</param>
+    /// <param name="parse">Parses the value, or throws a <see cref="FormatException"/> whose message completes "must be".</param>
     /// <param name="aliases">Short names.</param>
     internal static Option<T> Of<T>(string name, string valueName, string description, Func<string, T> parse, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = valueName, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name, result, result.Tokens[0], parse) };
@@ -76,10 +76,10 @@ internal static class Values
     internal static TimeSpan ParseDuration(string text) =>
         text is [.., not (>= '0' and <= '9')] && Units.TryParseMilliseconds(text, out var milliseconds) && milliseconds is > 0 and <= MillisecondsMax
             ? TimeSpan.FromMilliseconds(milliseconds)
-            : throw new FormatException($"a time from 1ms to 24d with its unit ({Units.OfDurations}), such as 30s");
+            : throw new FormatException($"a duration from 1ms to 24d with a unit ({Units.OfDurations}), such as 30s");
 
     internal static long ParseSize(string text) =>
-        Units.TryParseSize(text, out var bytes) ? bytes : throw new FormatException($"a number of bytes, or one with a unit ({Units.OfSizes}), such as 64MiB");
+        Units.TryParseSize(text, out var bytes) ? bytes : throw new FormatException($"a number of bytes, optionally with a unit ({Units.OfSizes}), such as 64MiB");
 
     /// <summary>Parses <c>name=value</c>. The value may be empty or contain more equals signs.</summary>
     internal static KeyValuePair<string, string> ParsePair(string text) =>
@@ -97,7 +97,7 @@ internal static class Values
         }
         catch (FormatException e)
         {
-            result.AddError($"{name} is '{token.Value}', and must be {e.Message}.");
+            result.AddError($"{name} is '{token.Value}', but must be {e.Message}.");
             return default!; // no command runs after a parse error
         }
     }

@@ -5,11 +5,11 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group delete</c></summary>
 internal sealed class GroupDelete : Verb
 {
-    private readonly Argument<string[]> _groups = Values.Names("group", "The groups. Their consumers have to be stopped.");
-    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Only forget the offsets in this topic, which no member may read.", "-t");
+    private readonly Argument<string[]> _groups = Values.Names("group", "The groups. Their consumers must be stopped.");
+    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Delete only the committed offsets for this topic. No member may be subscribed to it.", "-t");
 
     public GroupDelete()
-        : base("delete", "Delete groups with their offsets.", "raftlog group delete billing", "raftlog group delete billing -t orders")
+        : base("delete", "Delete consumer groups and their committed offsets.", "raftlog group delete billing", "raftlog group delete billing -t orders")
     {
         Add(_groups, NameKind.Group);
         Add(_topic, NameKind.Topic);
@@ -24,7 +24,7 @@ internal sealed class GroupDelete : Verb
             await admin.DescribeGroupAsync(group, run.Token);
             TopicPartition[] partitions = [.. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition => topic is null || partition.Topic == topic)];
             if (topic is not null && partitions.Length == 0)
-                throw new CliException(ExitCode.NotFound, "There is nothing to forget.", $"Group {group} has no offsets in topic {topic}.", $"raftlog group describe {Phrases.Word(group)}");
+                throw new CliException(ExitCode.NotFound, "Nothing was deleted.", $"Group {group} has no committed offsets for topic {topic}.", $"raftlog group describe {Phrases.Word(group)}");
             var offsets = DisplayFormat.Count(partitions.Length, "offset");
             var what = topic is null ? $"group {group} with {offsets}" : $"{offsets} of group {group} in topic {topic}";
             var row = new Row { { "group", group }, { "topic", topic }, { "offsets", partitions.Length } };

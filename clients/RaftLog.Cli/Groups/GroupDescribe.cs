@@ -6,7 +6,7 @@ internal sealed class GroupDescribe : Verb
     private readonly Argument<string> _group = Values.Name("group", "The group.");
 
     public GroupDescribe()
-        : base("describe", "Show a group's members, and how far it is in each partition.", "raftlog group describe billing") => Add(_group, NameKind.Group);
+        : base("describe", "Show a group's members, committed offsets and lag.", "raftlog group describe billing") => Add(_group, NameKind.Group);
 
     internal override async Task RunAsync(Invocation run)
     {

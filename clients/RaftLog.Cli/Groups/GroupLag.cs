@@ -7,10 +7,10 @@ internal sealed class GroupLag : Verb
 {
     private const int GroupsAtOnce = 16;
 
-    private readonly Argument<string[]> _groups = Values.Names("group", "The groups; without any, all that you may see.", isOptional: true);
+    private readonly Argument<string[]> _groups = Values.Names("group", "The groups. Default: all groups that you are authorized to describe.", isOptional: true);
 
     public GroupLag()
-        : base("lag", "Show how many records groups have yet to read in each partition.", "raftlog group lag billing", "raftlog group lag -o wide") =>
+        : base("lag", "Show consumer lag per partition.", "raftlog group lag billing", "raftlog group lag -o wide") =>
         Add(_groups, NameKind.Group);
 
     internal override async Task RunAsync(Invocation run)
@@ -33,6 +33,6 @@ internal sealed class GroupLag : Verb
             }
         });
         var rows = groups.SelectMany(group => found[group].Select(partition => partition.AddTo(new Row { { "group", group } })));
-        run.Output.List("LagList", rows, "There are no offsets, and no members with partitions.");
+        run.Output.List("LagList", rows, "No committed offsets or assigned partitions found.");
     }
 }

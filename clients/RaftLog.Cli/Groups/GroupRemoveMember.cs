@@ -11,7 +11,7 @@ internal sealed class GroupRemoveMember : Verb
     public GroupRemoveMember()
         : base(
             "remove-member",
-            "Take members out of a group, so that others get their partitions.\nIt is for a consumer that is gone and whose session has not ended yet. One that still runs joins again.",
+            "Remove members from a group to trigger a rebalance.\nUse this for a stopped consumer whose session has not timed out yet. A running consumer rejoins.",
             "raftlog group remove-member billing worker-1")
     {
         Add(_group, NameKind.Group);
@@ -25,7 +25,7 @@ internal sealed class GroupRemoveMember : Verb
         await run.ConfirmAndApplyAsync("GroupMemberRemove", [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]);
 
         GroupMember Find(string name) => group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name) ?? throw new CliException(
-            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, and none by that id.", $"raftlog group describe {Phrases.Word(group.GroupId)}");
+            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, but none with that id.", $"raftlog group describe {Phrases.Word(group.GroupId)}");
 
         Change Plan(GroupMember member) => new(
             $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",

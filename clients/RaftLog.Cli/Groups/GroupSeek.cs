@@ -6,16 +6,16 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group seek</c></summary>
 internal sealed class GroupSeek : Verb
 {
-    private readonly Argument<string> _group = Values.Name("group", "The group. One that does not exist is made.");
-    private readonly Option<PositionSpec?> _to = PositionSpec.Option("--to", $"Where it goes on: {PositionSpec.Help}");
-    private readonly Option<int?> _by = Values.Number("--by", "Instead: so many offsets forwards, or with a minus back.", -int.MaxValue);
-    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "In this topic; by default in all where it has offsets. May be given several times.", Values.NotEmpty, "-t");
-    private readonly Option<int[]> _partitions = Partitions.Option("Only in this partition.");
+    private readonly Argument<string> _group = Values.Name("group", "The group. It is created if it does not exist.");
+    private readonly Option<PositionSpec?> _to = PositionSpec.Option("--to", $"The new position: {PositionSpec.Help}");
+    private readonly Option<int?> _by = Values.Number("--by", "Shift the committed offsets by N instead. A negative value rewinds.", -int.MaxValue);
+    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "Reset only this topic. Can be repeated. Default: all topics with committed offsets.", Values.NotEmpty, "-t");
+    private readonly Option<int[]> _partitions = Partitions.Option("Reset only this partition.");
 
     public GroupSeek()
         : base(
             "seek",
-            "Have a group go on somewhere else.\nIts consumers have to be stopped. It shows first how many records are skipped or read again.",
+            "Reset a group's offsets.\nThe group's consumers must be stopped. A preview shows how many records will be skipped or reprocessed.",
             "raftlog group seek billing --to start",
             "raftlog group seek billing --to -2h --dry-run",
             "raftlog group seek billing --by 1 -t orders -p 2")
@@ -29,21 +29,21 @@ internal sealed class GroupSeek : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Has(_to) == run.Has(_by)) throw run.WrongUse("It takes either --to or --by.");
+        if (run.Has(_to) == run.Has(_by)) throw run.WrongUse("Specify either --to or --by.");
         var (group, admin) = (run.Get(_group), (await run.ConnectAsync()).Admin);
         await CheckIsIdleAsync(run, admin, group);
         var committed = await admin.ListGroupOffsetsAsync(group, run.Token);
         var moves = new List<PlannedOffsetReset>();
         var topics = run.Has(_topics) ? run.Get(_topics) : committed.Keys.Select(static partition => partition.Topic);
         foreach (var topic in topics.Distinct().Order(StringComparer.Ordinal)) moves.AddRange(await PlanAsync(run, admin, topic, committed));
-        if (moves.Count == 0) throw new CliException(ExitCode.NotFound, $"Group {group} cannot be moved.", "It has no offsets there.", "Say where it is to begin, by --topic and --to.");
+        if (moves.Count == 0) throw new CliException(ExitCode.NotFound, $"Cannot reset the offsets of group {group}.", "The group has no committed offsets for the selected partitions.", "Set initial offsets with --topic and --to.");
 
         var (skipped, repeated) = (moves.Sum(static move => move.Skipped), moves.Sum(static move => move.Repeated));
         var what = $"group {group} in {DisplayFormat.Count(moves.Count, "partition")}";
         var row = new Row { { "group", group }, { "skipped", skipped }, { "repeated", repeated }, { "partitions", Cell.Table(moves.Select(static move => move.ToRow())) } };
         await run.ConfirmAndApplyAsync("GroupSeek", new Change(
-            $"move {what}, so that it skips {DisplayFormat.Count(skipped, "record")} and reads {repeated:N0} again",
-            $"Moved {what}.",
+            $"reset the offsets of {what}, skipping {DisplayFormat.Count(skipped, "record")} and reprocessing {repeated:N0}",
+            $"Reset the offsets of {what}.",
             row,
             () => admin.AlterGroupOffsetsAsync(group, moves.ToDictionary(static move => move.Name, static move => move.To), run.Token)));
     }
@@ -54,11 +54,11 @@ internal sealed class GroupSeek : Verb
         {
             if ((await admin.DescribeGroupAsync(group, run.Token)).Members.Count is not (> 0 and var members)) return;
             if (run.IsDryRun) run.Terminal.Note($"Group {group} has {DisplayFormat.Count(members, "member")}, which would have to be stopped first.");
-            else throw new CliException(ExitCode.Conflict, $"Group {group} cannot be moved.", $"It has {DisplayFormat.Count(members, "member")}.", $"Stop them first. See who they are: raftlog group describe {Phrases.Word(group)}");
+            else throw new CliException(ExitCode.Conflict, $"Cannot reset the offsets of group {group}.", $"The group has {DisplayFormat.Count(members, "active member")}.", $"Stop the group's consumers first. List them: raftlog group describe {Phrases.Word(group)}");
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && run.Has(_topics))
         {
-            run.Terminal.Note($"There is no group {group} yet.");
+            run.Terminal.Note($"Group {group} does not exist yet.");
         }
     }
 

@@ -3,7 +3,7 @@ using System.Collections;
 namespace RaftLog.Cli;
 
 /// <summary>
-/// One result item, defined once for all formats: <c>new Row { { "name", topic.Name }, { "id", topic.Id, Shown.Wide } }</c>. All rows of a list have
+/// One result item, defined once for all formats: <c>new Row { { "name", topic.Name }, { "id", topic.Id, ColumnVisibility.Wide } }</c>. All rows of a list have
 /// the same fields. Scripts rely on the field names.
 /// </summary>
 internal sealed class Row : IEnumerable<Row.Field>

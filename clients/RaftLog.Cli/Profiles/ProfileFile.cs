@@ -41,7 +41,7 @@ internal sealed class ProfileFile
         catch (InvalidOperationException)
         {
             // The YAML scanner throws this for an unclosed bracket.
-            throw file.Wrong(Mark.Empty, "it is not YAML");
+            throw file.Wrong(Mark.Empty, "invalid YAML");
         }
 
         foreach (var document in yaml.Documents) file.Take(document.RootNode, [.. run.Tree.Connection.All.Select(static setting => setting.Key)]);
@@ -51,9 +51,9 @@ internal sealed class ProfileFile
     /// <exception cref="CliException">There is no such profile.</exception>
     internal Dictionary<string, string> Find(string name) => Profiles.GetValueOrDefault(name) ?? throw new CliException(
         ExitCode.NotFound,
-        $"There is no profile {name}.",
-        Profiles.Count == 0 ? $"{Location} has none." : $"{Location} has {string.Join(", ", Profiles.Keys)}.",
-        $"Choose another one, or make it: raftlog profile add {name} -b HOST:PORT");
+        $"Profile {name} does not exist.",
+        Profiles.Count == 0 ? $"{Location} defines no profiles." : $"{Location} defines {string.Join(", ", Profiles.Keys)}.",
+        $"Choose another profile, or create it: raftlog profile add {name} -b HOST:PORT");
 
     /// <summary>Replaces the file atomically. A symbolic link is preserved.</summary>
     internal async Task SaveAsync()
@@ -90,7 +90,7 @@ internal sealed class ProfileFile
     private IEnumerable<(string Name, YamlNode Value)> EntriesOf(YamlNode node, string[]? known)
     {
         if (node is YamlScalarNode { Value: null or "" }) yield break;
-        foreach (var (key, value) in (node as YamlMappingNode ?? throw Wrong(node.Start, "expected names with values")).Children)
+        foreach (var (key, value) in (node as YamlMappingNode ?? throw Wrong(node.Start, "expected a mapping")).Children)
         {
             var name = TextOf(key);
             if (known?.Contains(name) == false) throw Wrong(key.Start, $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}");
@@ -98,7 +98,7 @@ internal sealed class ProfileFile
         }
     }
 
-    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw Wrong(node.Start, "expected one value")).Value ?? "";
+    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw Wrong(node.Start, "expected a single value")).Value ?? "";
 
     private CliException Wrong(Mark place, string problem) =>
         new(ExitCode.WrongUse, "The profiles cannot be read.", $"{Location}:{place.Line}:{place.Column}: {problem}", "Correct the file, or delete it.");

@@ -3,10 +3,10 @@ namespace RaftLog.Cli.Profiles;
 /// <summary><c>raftlog profile show</c></summary>
 internal sealed class ProfileShow : Verb
 {
-    private readonly Argument<string?> _name = new("name") { Description = "A profile; without one, what a command in this shell would use.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _name = new("name") { Description = "The profile. Default: the settings in effect in this shell.", Arity = ArgumentArity.ZeroOrOne };
 
     public ProfileShow()
-        : base("show", "Show the settings of the connection, and where each comes from.", "raftlog profile show", "raftlog profile show staging") => Add(_name, NameKind.Profile);
+        : base("show", "Show the connection settings and the source of each value.", "raftlog profile show", "raftlog profile show staging") => Add(_name, NameKind.Profile);
 
     internal override Task RunAsync(Invocation run)
     {

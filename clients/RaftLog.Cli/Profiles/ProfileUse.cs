@@ -4,10 +4,10 @@ namespace RaftLog.Cli.Profiles;
 internal sealed class ProfileUse : Verb
 {
     private readonly Argument<string?> _name = new("name") { Description = "The profile.", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<bool> _none = new("--none") { Description = "Have no current profile: commands go to this machine again." };
+    private readonly Option<bool> _none = new("--none") { Description = "Clear the current profile, so that commands default to localhost." };
 
     public ProfileUse()
-        : base("use", "Make a profile the current one, in all your shells.\nThe variable RAFTLOG_PROFILE does so for one shell.", "raftlog profile use staging", "raftlog profile use --none")
+        : base("use", "Set the current profile for all shells.\nTo select a profile for one shell, set RAFTLOG_PROFILE.", "raftlog profile use staging", "raftlog profile use --none")
     {
         Add(_name, NameKind.Profile);
         Add(_none);
@@ -16,11 +16,11 @@ internal sealed class ProfileUse : Verb
     internal override Task RunAsync(Invocation run)
     {
         var (name, file) = (run.Get(_name), ProfileFile.Read(run));
-        if (name is null != run.Get(_none)) throw run.WrongUse("It takes either NAME or --none.");
+        if (name is null != run.Get(_none)) throw run.WrongUse("Specify either NAME or --none.");
         if (name is not null) file.Find(name);
         file.Current = name;
         foreach (var variable in new[] { ProfileFile.Variable, run.Tree.Connection.BootstrapServers.Variable }.Where(variable => run.CliEnvironment.Variable(variable) is not null))
-            run.Terminal.Note($"{variable} is set in this shell, and comes before the current profile.");
+            run.Terminal.Note($"{variable} is set in this shell and overrides the current profile.");
         var what = name is null ? "no profile" : $"profile {name}";
         return run.ApplyAsync("ProfileUse", new Change($"use {what}", $"Commands use {what} from now on.", new Row { { "name", name } }, file.SaveAsync));
     }

@@ -23,7 +23,7 @@ internal sealed class QuotaCommandOptions
     internal static KeyValuePair<string, double> ParseQuota(string text)
     {
         var (name, value) = Values.ParsePair(text);
-        if (!Names.Contains(name)) throw new FormatException($"NAME=VALUE with one of {Known}");
+        if (!Names.Contains(name)) throw new FormatException($"NAME=VALUE, where NAME is one of {Known}");
         if (IsInBytes(name))
             return Units.TryParseSize(value, out var bytes) && bytes > 0 ? new(name, bytes) : throw new FormatException($"bytes per second above 0, such as {name}=10MiB");
         return double.TryParse(value, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) && number > 0 && double.IsFinite(number)
@@ -46,7 +46,7 @@ internal sealed class QuotaCommandOptions
     internal QuotaEntity FilterOf(Invocation run)
     {
         var entity = new QuotaEntity { User = _user.Read(run), ClientId = _clientId.Read(run), Address = _address.Read(run) };
-        return entity.Address is null || (entity.User ?? entity.ClientId) is null ? entity : throw run.WrongUse("An IP address goes with neither a user nor a client id.");
+        return entity.Address is null || (entity.User ?? entity.ClientId) is null ? entity : throw run.WrongUse("An IP address cannot be combined with a user or client id.");
     }
 
     /// <summary>Returns the entity whose quotas will be changed.</summary>
@@ -54,9 +54,9 @@ internal sealed class QuotaCommandOptions
     internal QuotaEntity EntityOf(Invocation run, IEnumerable<string> quotas)
     {
         var entity = FilterOf(run);
-        if (entity == new QuotaEntity()) throw run.WrongUse($"It takes one of {string.Join(", ", All.Select(static option => option.Name))}.");
+        if (entity == new QuotaEntity()) throw run.WrongUse($"Specify one of {string.Join(", ", All.Select(static option => option.Name))}.");
         return quotas.FirstOrDefault(name => (name == OfAddresses) == (entity.Address is null)) is { } stray
-            ? throw run.WrongUse($"{stray} is a quota of {(stray == OfAddresses ? "IP addresses" : "users and client ids")}.")
+            ? throw run.WrongUse($"{stray} applies only to {(stray == OfAddresses ? "IP addresses" : "users and client ids")}.")
             : entity;
     }
 
@@ -65,13 +65,13 @@ internal sealed class QuotaCommandOptions
     private sealed record Part(Option<string?> Name, Option<bool> Default)
     {
         internal static Part Of(string word, string valueName, string what) => new(
-            Values.Text($"--{word}", valueName, $"This {what}."), new Option<bool>($"--default-{word}") { Description = $"Each {what} that has no quota of its own." });
+            Values.Text($"--{word}", valueName, $"The {what} that the quota applies to."), new Option<bool>($"--default-{word}") { Description = $"The default quota, which applies to each {what} without a specific quota." });
 
         internal QuotaName? Read(Invocation run) => (run.Get(Name), run.Get(Default)) switch
         {
             (null, var isDefault) => isDefault ? QuotaName.Default : null,
             (var name, false) => new QuotaName(name),
-            _ => throw run.WrongUse($"{Name.Name} does not go with {Default.Name}."),
+            _ => throw run.WrongUse($"{Name.Name} cannot be combined with {Default.Name}."),
         };
     }
 }

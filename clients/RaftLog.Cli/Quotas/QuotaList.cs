@@ -6,7 +6,7 @@ internal sealed class QuotaList : Verb
     private readonly QuotaCommandOptions _words = new();
 
     public QuotaList()
-        : base("list", "List the quotas, or those that name a user, a client id or an address.", "raftlog quota list", "raftlog quota list --user alice")
+        : base("list", "List quotas, optionally filtered by user, client id or IP address.", "raftlog quota list", "raftlog quota list --user alice")
     {
         Aliases.Add("ls");
         foreach (var option in _words.All) Add(option);
@@ -19,7 +19,7 @@ internal sealed class QuotaList : Verb
             .Where(listing => Fits(filter.User, listing.Entity.User) && Fits(filter.ClientId, listing.Entity.ClientId) && Fits(filter.Address, listing.Entity.Address))
             .ToListAsync(run.Token);
         var rows = listings.SelectMany(static listing => QuotaCommandOptions.RowsOf(listing.Entity, listing.Quotas));
-        run.Output.List("QuotaList", rows, "There are no such quotas. To set one: raftlog quota set --help");
+        run.Output.List("QuotaList", rows, "No matching quotas found. To set one: raftlog quota set --help");
 
         static bool Fits(QuotaName? wanted, QuotaName? name) => wanted is null || wanted == name;
     }

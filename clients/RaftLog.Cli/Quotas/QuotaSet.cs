@@ -3,13 +3,13 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota set</c></summary>
 internal sealed class QuotaSet : Verb
 {
-    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.List("quota", $"NAME=VALUE, with one of {QuotaCommandOptions.Known}.", QuotaCommandOptions.ParseQuota);
+    private readonly Argument<KeyValuePair<string, double>[]> _quotas = Values.List("quota", $"NAME=VALUE, where NAME is one of {QuotaCommandOptions.Known}.", QuotaCommandOptions.ParseQuota);
     private readonly QuotaCommandOptions _words = new();
 
     public QuotaSet()
         : base(
             "set",
-            "Bound what clients take of each broker.",
+            "Set client quotas. Limits apply per broker.",
             "raftlog quota set --user alice producer_byte_rate=1MiB consumer_byte_rate=2MiB",
             "raftlog quota set --user alice --default-client-id request_percentage=50")
     {

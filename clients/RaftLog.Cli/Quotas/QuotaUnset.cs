@@ -3,11 +3,11 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota unset</c></summary>
 internal sealed class QuotaUnset : Verb
 {
-    private readonly Argument<string[]> _names = Values.List("quota", "Which; by default all that are set.", QuotaCommandOptions.ParseName, isOptional: true);
+    private readonly Argument<string[]> _names = Values.List("quota", "The quotas to remove. Default: all quotas of the entity.", QuotaCommandOptions.ParseName, isOptional: true);
     private readonly QuotaCommandOptions _words = new();
 
     public QuotaUnset()
-        : base("unset", "Remove quotas. Defaults hold in their place.", "raftlog quota unset --user alice producer_byte_rate", "raftlog quota unset --user alice")
+        : base("unset", "Remove quotas. Default quotas then apply.", "raftlog quota unset --user alice producer_byte_rate", "raftlog quota unset --user alice")
     {
         Add(_names);
         foreach (var option in _words.All) Add(option);

@@ -17,7 +17,7 @@ internal static class BestEffortQuery
         }
         catch (Exception e) when (e is RaftLogException or OperationCanceledException && !run.Token.IsCancellationRequested)
         {
-            run.Terminal.Detail($"{what} are not known: {(e is RaftLogException ? e.Message : "no answer came in time.")}");
+            run.Terminal.Detail($"Cannot get {what}: {(e is RaftLogException ? e.Message : "the request timed out.")}");
             return null;
         }
     }

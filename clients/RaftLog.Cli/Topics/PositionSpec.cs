@@ -9,7 +9,7 @@ namespace RaftLog.Cli.Topics;
 /// </summary>
 internal sealed class PositionSpec
 {
-    internal const string Help = "start, end, @OFFSET, -N (so many before the end of each partition), -2h (so long ago), or a time such as 2026-01-31T10:00Z.";
+    internal const string Help = "start, end, @OFFSET, -N (N offsets before the end of each partition), -2h (two hours ago), or a timestamp such as 2026-01-31T10:00Z.";
 
     private static readonly string[] TimeFormats = ["yyyy-MM-dd'T'HH:mmzzz", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz"];
 
@@ -27,7 +27,7 @@ internal sealed class PositionSpec
     /// <summary>Null for absolute and relative offsets, which must be resolved against each partition.</summary>
     internal Position? Position { get; }
 
-    internal static Option<PositionSpec?> Option(string name, string description) => Values.Of<PositionSpec?>(name, "PLACE", description, Parse);
+    internal static Option<PositionSpec?> Option(string name, string description) => Values.Of<PositionSpec?>(name, "POSITION", description, Parse);
 
     /// <exception cref="FormatException">The text is not a valid position.</exception>
     internal static PositionSpec Parse(string text) => text switch
@@ -39,7 +39,7 @@ internal sealed class PositionSpec
         ['-', .. var span] when Units.TryParseMilliseconds(span, out var milliseconds) =>
             new PositionSpec(Position.AtTime(DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() - milliseconds)))),
         _ when TryParseTime(text, out var time) => new PositionSpec(Position.AtTime(time)),
-        _ => throw new FormatException("start, end, an offset (@42), records before the end (-100), a time ago (-2h), or a time with its zone (2026-01-31T10:00Z)"),
+        _ => throw new FormatException("start, end, an offset (@42), records before the end (-100), a relative time (-2h), or a timestamp with a time zone (2026-01-31T10:00Z)"),
     };
 
     /// <summary>Parses ISO 8601 and requires a time zone. Confusing local time with UTC could lose records.</summary>

@@ -11,7 +11,7 @@ internal sealed class ReplicaSizes
     internal static async Task<ReplicaSizes> ReadAsync(Invocation run, AdminClient admin, IEnumerable<TopicDescription> topics)
     {
         var leaders = topics.SelectMany(static topic => topic.Partitions).Select(static partition => partition.Leader).Where(static leader => leader >= 0).Distinct();
-        var answers = await Task.WhenAll(leaders.Select(broker => BestEffortQuery.AskAsync(run, $"The sizes at broker {broker}", ct => admin.DescribeLogDirsAsync(broker, ct))));
+        var answers = await Task.WhenAll(leaders.Select(broker => BestEffortQuery.AskAsync(run, $"the replica sizes from broker {broker}", ct => admin.DescribeLogDirsAsync(broker, ct))));
         var sizes = new ReplicaSizes();
         foreach (var (partition, replica) in answers.SelectMany(static folders => folders ?? []).SelectMany(static folder => folder.Replicas))
             sizes._largest[partition] = Math.Max(replica.Bytes, sizes._largest.GetValueOrDefault(partition));

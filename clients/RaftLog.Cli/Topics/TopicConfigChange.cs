@@ -22,12 +22,12 @@ internal abstract class TopicConfigChange : Verb
         {
             { "name", change.Key },
             { "before", configs.GetValueOrDefault(change.Key).Value },
-            { "after", ((Cell)change.Value).Reading(change.Value ?? "(as the cluster says)") },
+            { "after", ((Cell)change.Value).Reading(change.Value ?? "(cluster default)") },
         });
         var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
         var mayDelete = Deleting.Any(changes.ContainsKey);
-        var plan = mayDelete ? $"change {what}, which may delete records for good" : $"change {what}";
+        var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
         var all = new Change(plan, $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token));
         await (mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all));
     }

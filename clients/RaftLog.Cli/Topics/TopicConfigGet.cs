@@ -10,11 +10,11 @@ internal sealed class TopicConfigGet : Verb
     private const long MillisecondsMax = 100L * 365 * 86_400_000;
 
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Argument<string[]> _names = Values.Names("name", "The configs; without any, those that are set for this topic.", isOptional: true);
-    private readonly Option<bool> _all = new("--all") { Description = "Also those that the topic has from the cluster." };
+    private readonly Argument<string[]> _names = Values.Names("name", "The config names. Default: the configs that this topic overrides.", isOptional: true);
+    private readonly Option<bool> _all = new("--all") { Description = "Include configs inherited from the cluster defaults." };
 
     public TopicConfigGet()
-        : base("get", "Show a topic's configs, and where each value comes from.", "raftlog topic config get orders retention.ms", "raftlog topic config get orders --all")
+        : base("get", "Show a topic's configs and the source of each value.", "raftlog topic config get orders retention.ms", "raftlog topic config get orders --all")
     {
         Add(_topic, NameKind.Topic);
         Add(_names);
@@ -36,7 +36,7 @@ internal sealed class TopicConfigGet : Verb
         : throw new CliException(
             ExitCode.NotFound,
             $"Topic {topic} has no config {name}.",
-            Spelling.Closest(name, configs.Keys) is { } near ? $"The nearest is {near}." : "The broker knows none by that name.",
+            Spelling.Closest(name, configs.Keys) is { } near ? $"Did you mean {near}?" : "The broker returned no config with that name.",
             $"raftlog topic config get {topic} --all");
 
     internal override async Task RunAsync(Invocation run)
@@ -46,7 +46,7 @@ internal sealed class TopicConfigGet : Verb
         var chosen = run.Get(_names) is { Length: > 0 } names
             ? names.Distinct().Select(name => KeyValuePair.Create(name, Find(configs, topic, name)))
             : configs.Where(config => config.Value.IsOverridden || run.Get(_all));
-        run.Output.List("TopicConfigList", RowsOf(chosen), $"Topic {topic} has all its configs from the cluster. To see them, add --all.");
+        run.Output.List("TopicConfigList", RowsOf(chosen), $"Topic {topic} has no config overrides. To see the defaults, add --all.");
     }
 
     private static Cell CellOf(string name, ConfigValue config)

@@ -6,7 +6,7 @@ internal sealed class TopicConfigSet : TopicConfigChange
     private readonly Argument<KeyValuePair<string, string>[]> _configs = Values.List("name=value", TopicConfigs.Help, TopicConfigs.Parse);
 
     public TopicConfigSet()
-        : base("set", "Set configs of a topic; its others stay.", "raftlog topic config set orders retention.ms=30d max.message.bytes=4MiB") => Add(_configs);
+        : base("set", "Set topic configs. Other configs are unchanged.", "raftlog topic config set orders retention.ms=30d max.message.bytes=4MiB") => Add(_configs);
 
     protected override Dictionary<string, string?> ChangesOf(Invocation run) =>
         TopicConfigs.Once(run, run.Get(_configs)).ToDictionary(static config => config.Key, static string? (config) => config.Value);

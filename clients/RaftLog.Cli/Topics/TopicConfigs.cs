@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary>Parses topic configs. They use Kafka's names, but also accept the units of broker.yaml where Kafka takes only plain numbers.</summary>
 internal static class TopicConfigs
 {
-    internal const string Help = "A topic config by Kafka's name. Times and sizes may have units: retention.ms=7d, segment.bytes=64MiB.";
+    internal const string Help = "A Kafka topic config. Durations and sizes may have units: retention.ms=7d, segment.bytes=64MiB.";
 
     internal static KeyValuePair<string, string> Parse(string text)
     {

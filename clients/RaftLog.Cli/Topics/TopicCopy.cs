@@ -8,16 +8,16 @@ namespace RaftLog.Cli.Topics;
 internal sealed class TopicCopy : Verb
 {
     private readonly Argument<string> _source = Values.Name("source", "The topic to read.");
-    private readonly Argument<string> _target = Values.Name("target", "The topic to append to. It has to exist.");
-    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"Where to begin, by default at the start: {PositionSpec.Help}");
-    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "Where to end, by default at the present end.");
-    private readonly Option<string?> _toProfile = Values.Text("--to-profile", "NAME", "The cluster of the target, when it is another one.");
+    private readonly Argument<string> _target = Values.Name("target", "The topic to append to. It must exist.");
+    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"The start position: {PositionSpec.Help} Default: start.");
+    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "The end position (exclusive), in the same format as --from. Default: the current end.");
+    private readonly Option<string?> _toProfile = Values.Text("--to-profile", "NAME", "The profile of the target cluster. Default: the source cluster.");
     private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
 
     public TopicCopy()
         : base(
             "copy",
-            "Copy committed records to another topic, with their keys, headers and times.\nA record keeps its partition when both topics have equally many; otherwise its key decides.",
+            "Copy committed records to another topic, with their keys, headers and timestamps.\nRecords keep their partition if both topics have the same partition count. Otherwise they are partitioned by key.",
             "raftlog topic copy orders payments",
             "raftlog topic copy orders payments --from -100 --compression zstd")
     {
@@ -42,7 +42,7 @@ internal sealed class TopicCopy : Verb
         var keepsPartitions = await CountPartitionsAsync(run, to, target) == ends.Count;
         var wanted = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary();
         if (await TransactionBlockedPartitions.FindLastingAsync(from, source, wanted, run.Token) is { } held)
-            throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for its end, or stop before it with --until. See whose it is: {held.Command}");
+            throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for the transaction to complete, or use --until to stop before it. List the open transactions: {held.Command}");
         if (run.IsDryRun)
         {
             var most = wanted.Sum(end => end.Value - starts.GetValueOrDefault(end.Key));

@@ -3,14 +3,14 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic create</c></summary>
 internal sealed class TopicCreate : Verb
 {
-    private readonly Argument<string[]> _topics = Values.Names("topic", "1 to 249 letters, digits, dots, underscores and hyphens.");
-    private readonly Option<int?> _partitions = Values.Number("--partitions", "How many partitions; by default as the cluster says.", 1, int.MaxValue, "-p");
-    private readonly Option<int?> _replicas = Values.Number("--replicas", "On how many brokers each record is kept; by default as the cluster says.", 1, short.MaxValue, "-r");
+    private readonly Argument<string[]> _topics = Values.Names("topic", "The topic names, each of 1 to 249 letters, digits, dots, underscores and hyphens.");
+    private readonly Option<int?> _partitions = Values.Number("--partitions", "The number of partitions. Default: the cluster's default.", 1, int.MaxValue, "-p");
+    private readonly Option<int?> _replicas = Values.Number("--replicas", "The replication factor. Default: the cluster's default.", 1, short.MaxValue, "-r");
     private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Many("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
-    private readonly Option<bool> _ifNotExists = new("--if-not-exists") { Description = "Take a topic that exists as it is." };
+    private readonly Option<bool> _ifNotExists = new("--if-not-exists") { Description = "If a topic already exists, leave it unchanged and succeed." };
 
     public TopicCreate()
-        : base("create", "Create topics, and wait until they can be written.", "raftlog topic create payments", "raftlog topic create payments -p 6 -r 3 -c retention.ms=7d")
+        : base("create", "Create topics and wait until they accept writes.", "raftlog topic create payments", "raftlog topic create payments -p 6 -r 3 -c retention.ms=7d")
     {
         Add(_topics);
         Add(_partitions);
@@ -28,7 +28,7 @@ internal sealed class TopicCreate : Verb
         await run.ApplyAsync("TopicCreate", [.. run.Get(_topics).Distinct().Select(name => existing.Contains(name) ? Keep(name) : Create(name))]);
 
         static Change Keep(string name) =>
-            new($"leave topic {name} as it is", $"Topic {name} exists already.", new Row { { "name", name }, { "existed", true } }, static () => Task.CompletedTask);
+            new($"leave topic {name} unchanged", $"Topic {name} already exists.", new Row { { "name", name }, { "existed", true } }, static () => Task.CompletedTask);
 
         Change Create(string name)
         {

@@ -6,7 +6,7 @@ internal sealed class TopicDescribe : Verb
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
 
     public TopicDescribe()
-        : base("describe", "Show a topic's partitions with their leaders, offsets and sizes, and its own configs.", "raftlog topic describe orders") =>
+        : base("describe", "Show a topic's partitions, leaders, ISR, offsets, sizes and config overrides.", "raftlog topic describe orders") =>
         Add(_topic, NameKind.Topic);
 
     internal override async Task RunAsync(Invocation run)
@@ -14,7 +14,7 @@ internal sealed class TopicDescribe : Verb
         var client = await run.ConnectAsync();
         var topic = await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
         var measuring = ReplicaSizes.ReadAsync(run, client.Admin, [topic]);
-        var reading = BestEffortQuery.AskAsync(run, "The configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
+        var reading = BestEffortQuery.AskAsync(run, "the topic configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
         var (offsets, sizes, configs) = (await TopicOffsets.ReadAsync(run, client, topic), await measuring, await reading);
         var partitions = topic.Partitions.Select((partition, index) => new Row
         {

@@ -25,7 +25,7 @@ internal sealed class TopicDiscardCorrupt : Verb
     public TopicDiscardCorrupt()
         : base(
             "discard-corrupt",
-            "Report a partition's corrupt offsets, and discard them if no replica has them.\nRaftLog only: it uses the admin API.",
+            "Report a partition's corrupt offsets, and discard them if no replica has an intact copy.\nRaftLog only: it uses the admin API.",
             "raftlog topic discard-corrupt orders --partition 0 --dry-run",
             "raftlog topic discard-corrupt orders --partition 0")
     {

@@ -3,10 +3,10 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic list</c></summary>
 internal sealed class TopicList : Verb
 {
-    private readonly Option<bool> _internal = new("--internal") { Description = "Also those in which brokers keep their own state." };
+    private readonly Option<bool> _internal = new("--internal") { Description = "Include internal topics such as __consumer_offsets." };
 
     public TopicList()
-        : base("list", "List the topics that you may see.", "raftlog topic list", "raftlog topic list --internal -o wide")
+        : base("list", "List the topics that you are authorized to describe.", "raftlog topic list", "raftlog topic list --internal -o wide")
     {
         Aliases.Add("ls");
         Add(_internal);
@@ -17,7 +17,7 @@ internal sealed class TopicList : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var topics = await admin.DescribeTopicsAsync(run.Token).Where(topic => !topic.IsInternal || run.Get(_internal)).ToListAsync(run.Token);
         var sizes = run.Terminal.IsQuiet && run.Output.IsForPeople ? ReplicaSizes.Unknown : await ReplicaSizes.ReadAsync(run, admin, topics);
-        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.Advise("There are no topics that you may see. To make one: raftlog topic create NAME"));
+        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.Advise("There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"));
     }
 
     /// <summary>Returns the worst state among the topic's partitions.</summary>

@@ -21,7 +21,7 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
     internal static Task<Dictionary<int, long>?> FindAsync(Invocation run, RaftLogClient client, TopicDescription topic, Position position)
     {
         List<int> led = [.. topic.Partitions.Index().Where(static partition => partition.Item.Leader >= 0).Select(static partition => partition.Index)];
-        return BestEffortQuery.AskAsync(run, $"The offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, led));
+        return BestEffortQuery.AskAsync(run, $"the offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, led));
     }
 
     internal long? StartOf(int partition) => starts?.TryGetValue(partition, out var offset) == true ? offset : null;

@@ -4,10 +4,10 @@ namespace RaftLog.Cli.Topics;
 internal sealed class TopicPartitions : Verb
 {
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Option<int?> _total = Values.Number("--total", "How many it is to have in all.", 1);
+    private readonly Option<int?> _total = Values.Number("--total", "The new total number of partitions.", 1);
 
     public TopicPartitions()
-        : base("partitions", "Give a topic more partitions.\nThey cannot be taken away again, and most keys belong to another partition from then on.", "raftlog topic partitions orders --total 6")
+        : base("partitions", "Increase a topic's partition count.\nThis cannot be undone, and it changes which partition most keys map to.", "raftlog topic partitions orders --total 6")
     {
         Add(_topic, NameKind.Topic);
         Add(_total);
@@ -19,10 +19,10 @@ internal sealed class TopicPartitions : Verb
         var admin = (await run.ConnectAsync()).Admin;
         var before = (await admin.DescribeTopicAsync(topic, run.Token)).Partitions.Count;
         if (total <= before)
-            throw new CliException(ExitCode.Conflict, $"Topic {topic} cannot grow to {DisplayFormat.Count(total, "partition")}.", $"It has {before}.", "For fewer, make a new topic and fill it: raftlog topic copy");
+            throw new CliException(ExitCode.Conflict, $"Topic {topic} cannot grow to {DisplayFormat.Count(total, "partition")}.", $"It already has {before}.", "To reduce the partition count, create a new topic and copy the records: raftlog topic copy");
         await run.ConfirmAndApplyAsync("TopicPartitionsChange", new Change(
-            $"take topic {topic} from {before} to {total} partitions for good, and so send most keys to another partition than their earlier records",
-            $"Topic {topic} has {total} partitions.",
+            $"permanently increase topic {topic} from {before} to {total} partitions, which changes the partition of new records for most keys",
+            $"Topic {topic} now has {total} partitions.",
             new Row { { "name", topic }, { "before", before }, { "after", total } },
             () => admin.CreatePartitionsAsync(topic, total, run.Token)));
     }

@@ -4,8 +4,8 @@ namespace RaftLog.Cli.Topics;
 internal sealed class TopicTrim : Verb
 {
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Option<PositionSpec?> _before = PositionSpec.Option("--before", $"The first record that stays: {PositionSpec.Help}");
-    private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
+    private readonly Option<PositionSpec?> _before = PositionSpec.Option("--before", $"Delete the records before this position: {PositionSpec.Help}");
+    private readonly Option<int[]> _partitions = Partitions.Option("Trim only this partition.");
 
     public TopicTrim()
         : base("trim", "Delete the oldest records of a topic.", "raftlog topic trim orders --before -1h", "raftlog topic trim orders --before @1 -p 0")

@@ -9,25 +9,25 @@ namespace RaftLog.Cli.Traffic;
 internal sealed class Consume : Verb
 {
     private const string FormatHelp =
-        @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d time, %T time in milliseconds. By default '%v\n'.";
+        @"A template such as '%k\t%v\n', with %t topic, %p partition, %o offset, %k key, %v value, %h headers, %d timestamp, %T timestamp in epoch milliseconds. Default: '%v\n'.";
 
     /// <summary>The capacity of the queue between the topic readers and the printer.</summary>
     private const int RecordsAheadMax = 1024;
 
     private readonly Argument<string[]> _topics = Values.Names("topic", "The topics.");
-    private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Read as a member of this group: go on where it is, and commit what was printed.", "-g");
-    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"Where to begin, by default at the start: {PositionSpec.Help} For a group it counts only where that has no offset yet.");
-    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "Where to end, in the same words. Without it, it waits for new records until Ctrl-C.");
-    private readonly Option<int?> _count = Values.Number("--count", "End after so many records.", 1, int.MaxValue, "-n");
-    private readonly Option<int[]> _partitions = Partitions.Option("Only this partition.");
-    private readonly Option<Regex?> _grep = Values.Of<Regex?>("--grep", "REGEX", "Only records whose key or value matches.", ParsePattern);
+    private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Join this consumer group, resume from its committed offsets, and commit the printed records.", "-g");
+    private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"The start position: {PositionSpec.Help} Default: start. With --group, applies only to partitions without a committed offset.");
+    private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "The end position (exclusive), in the same format as --from. Default: wait for new records until Ctrl-C.");
+    private readonly Option<int?> _count = Values.Number("--count", "Stop after N records.", 1, int.MaxValue, "-n");
+    private readonly Option<int[]> _partitions = Partitions.Option("Read only this partition.");
+    private readonly Option<Regex?> _grep = Values.Of<Regex?>("--grep", "REGEX", "Print only records whose key or value matches.", ParsePattern);
     private readonly Option<RecordTemplate?> _format = Values.Of<RecordTemplate?>("--format", "TEMPLATE", FormatHelp, static text => RecordTemplate.Parse(text, RecordPrinter.Fields), "-f");
-    private readonly Option<Isolation> _isolation = Values.Choice<Isolation>("--isolation", "Which records of transactions; by default those that are committed.");
+    private readonly Option<Isolation> _isolation = Values.Choice<Isolation>("--isolation", "The isolation level. Default: read-committed.");
 
     public Consume()
         : base(
             "consume",
-            "Print the records of topics.\nEach partition comes in order. -o wide shows all parts of a record, and -o jsonl gives them to scripts.",
+            "Consume and print records.\nRecords are ordered within each partition. Use -o wide to show all record fields, or -o jsonl for scripts.",
             "raftlog consume orders --until end",
             "raftlog consume orders --from -1 --until end -o wide",
             @"raftlog consume orders --grep 'order [0-2]' -n 3 -f '%p@%o %k %v\n'",
@@ -47,12 +47,12 @@ internal sealed class Consume : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (group, from) = (run.Get(_group), run.Get(_from) ?? PositionSpec.Start);
-        if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format and --output both say how records are printed: leave one out.");
+        if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format cannot be combined with --output json, jsonl or yaml.");
         if (group is not null && (run.Has(_until) || run.Has(_partitions)))
-            throw run.WrongUse("A group gives its members partitions, and takes them away: --until and --partition are for reading without one. --count ends both.");
+            throw run.WrongUse("--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output.");
         if (group is not null && run.Has(_grep) && !run.IsDryRun)
-            throw run.WrongUse("The group would lose the records that --grep leaves out. To search what it has yet to read, add --dry-run.");
-        if (group is not null && from.Position is null) throw run.WrongUse("For a group, --from is start, end or a time. To move it to offsets: raftlog group seek");
+            throw run.WrongUse("--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run.");
+        if (group is not null && from.Position is null) throw run.WrongUse("With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek");
 
         var client = await run.ConnectAsync();
         string[] topics = [.. run.Get(_topics).Distinct()];
@@ -113,7 +113,7 @@ internal sealed class Consume : Verb
             await reading;
         }
 
-        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<TransactionBlockedPartitions>().Select(held => $"This is not everything. {held.Sentence} See: {run.Advise(held.Command)}"));
+        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<TransactionBlockedPartitions>().Select(held => $"The output is incomplete. {held.Sentence} See: {run.Advise(held.Command)}"));
 
         async Task ReadAllAsync()
         {

@@ -86,7 +86,7 @@ internal static class InputLines
         }
         catch (DecoderFallbackException)
         {
-            throw NoText("It does not go on as its byte order mark says.");
+            throw NoText("The input does not match the encoding of its byte order mark.");
         }
     }
 
@@ -99,8 +99,8 @@ internal static class InputLines
     private static void CheckLength(long bytes, string what)
     {
         if (bytes > RecordBytesMax)
-            throw new CliException(ExitCode.Failed, $"{what} is too long for a record.", $"It has more than {DisplayFormat.Bytes(RecordBytesMax)}.", "Check that it is the right input.");
+            throw new CliException(ExitCode.Failed, $"{what} is too long for a record.", $"It exceeds {DisplayFormat.Bytes(RecordBytesMax)}.", "Check that it is the right input.");
     }
 
-    private static CliException NoText(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it as it is with --format raw.");
+    private static CliException NoText(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it unchanged as one record with --format raw.");
 }

@@ -10,16 +10,19 @@ internal sealed class LineAckTracker
 {
     private readonly List<(long First, long Last)> _unconfirmed = [];
     private long? _last;
+    private bool _hasAcknowledgedLines;
 
     /// <summary>
     /// Describes where to resume; null before the first line. Lists every unacknowledged line, because the user cannot get this information later.
     /// </summary>
     internal string? Sentence => _unconfirmed switch
     {
-        [] => _last is null ? null : $"All lines up to line {_last} are written.",
-        [var (first, last)] when first == last => $"Line {first} is not confirmed. All others up to line {_last} are written.",
-        _ => $"Lines {string.Join(", ", Ranges)} are not confirmed. All others up to line {_last} are written.",
+        [] => _last is null ? null : $"All lines up to line {_last} were written.",
+        [var (first, last)] when first == last => $"Line {first} was not acknowledged.{OtherLines}",
+        _ => $"Lines {string.Join(", ", Ranges)} were not acknowledged.{OtherLines}",
     };
+
+    private string OtherLines => _hasAcknowledgedLines ? $" All other lines up to line {_last} were written." : " No later lines were sent.";
 
     private IEnumerable<string> Ranges =>
         _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
@@ -29,6 +32,7 @@ internal sealed class LineAckTracker
     {
         if (!isConfirmed && _unconfirmed is [.., var (first, last)] && last == _last) _unconfirmed[^1] = (first, line);
         else if (!isConfirmed) _unconfirmed.Add((line, line));
+        _hasAcknowledgedLines |= isConfirmed;
         _last = line;
     }
 

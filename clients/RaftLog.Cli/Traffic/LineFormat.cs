@@ -12,7 +12,7 @@ internal sealed class LineFormat
     {
         // Lines arrive without their line terminator.
         _parts = [.. RecordTemplate.Parse(template.EndsWith(@"\n", StringComparison.Ordinal) ? template[..^2] : template.TrimEnd('\n'), "kvp").Parts];
-        if (_parts.Exists(static part => part.Text.Contains((byte)'\n'))) throw new FormatException("a template of one line");
+        if (_parts.Exists(static part => part.Text.Contains((byte)'\n'))) throw new FormatException("a single-line template");
         if (_parts.Zip(_parts.Skip(1)).Any(static pair => pair.First.Field != '\0' && pair.Second.Field != '\0')) throw new FormatException("a template with text between its fields");
     }
 
@@ -37,13 +37,13 @@ internal sealed class LineFormat
             {
                 'k' => record with { Key = length == 0 ? null : rest[..length].ToArray() },
                 'v' => record with { Value = rest[..length].ToArray() },
-                _ => record with { Partition = int.TryParse(rest[..length], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException("Its partition is no number.") },
+                _ => record with { Partition = int.TryParse(rest[..length], NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : throw new FormatException("The partition is not a number.") },
             };
             rest = rest[length..];
         }
 
-        return rest.IsEmpty ? record : throw new FormatException("It goes on where the template ends.");
+        return rest.IsEmpty ? record : throw new FormatException("The line has extra text after the end of the template.");
     }
 
-    private static FormatException Lacks(byte[] text) => new($"It has no '{SafeText.Of(text, keepsLayout: false)}' where the template has one.");
+    private static FormatException Lacks(byte[] text) => new($"The line is missing the '{SafeText.Of(text, keepsLayout: false)}' that the template requires.");
 }

@@ -8,13 +8,13 @@ namespace RaftLog.Cli.Traffic;
 internal sealed class Produce : Verb
 {
     private const string FormatHelp =
-        @"lines: each is a value (the default). raw: all input is one value. json: each line is a record as consume -o jsonl prints it. Or a template of a line, such as '%k\t%v', "
-        + "with %k for the key, %v for the value and %p for the partition; without %v it makes tombstones.";
+        @"The input format. lines (default): each line is a value. raw: the entire input is one value. json: each line is a record as printed by consume -o jsonl. Or a line template such as '%k\t%v', "
+        + "with %k for the key, %v for the value and %p for the partition. A template without %v produces tombstones.";
 
     private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Option<string?> _key = Values.Text("--key", "KEY", "The key of records that have none of their own.", "-k");
-    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Many("--header", "NAME=VALUE", "A header for all records. May be given several times.", Values.ParsePair, "-H");
-    private readonly Option<int?> _partition = Values.Number("--partition", "Write all to this partition; by default the key decides.", 0, int.MaxValue, "-p");
+    private readonly Option<string?> _key = Values.Text("--key", "KEY", "The key for records that have no key in the input.", "-k");
+    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Many("--header", "NAME=VALUE", "A header to add to every record. Can be repeated.", Values.ParsePair, "-H");
+    private readonly Option<int?> _partition = Values.Number("--partition", "Write all records to this partition. Default: partition by key.", 0, int.MaxValue, "-p");
     private readonly Option<string?> _file = Values.Text("--file", "FILE", "Read this file instead of stdin.");
     private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>("--format", "FORMAT", FormatHelp, ParseFormat, "-f");
     private readonly Option<CompressionCodec> _compression = RecordSink.CompressionOption();
@@ -22,7 +22,7 @@ internal sealed class Produce : Verb
     public Produce()
         : base(
             "produce",
-            "Write records from stdin or a file, one for each line that is not empty.\nEach is written once and in order, and counts when the cluster has committed it.",
+            "Produce records from stdin or a file, one per non-empty line.\nThe producer is idempotent and keeps the order within each partition. Only acknowledged records are reported as written.",
             "echo hello | raftlog produce orders",
             "echo 'k7:seven apples' | raftlog produce orders -f '%k:%v' -H source=shop",
             """echo '{"key": "k8", "value": {"apples": 8}}' | raftlog produce orders -f json""")
@@ -41,7 +41,7 @@ internal sealed class Produce : Verb
         var topic = run.Get(_topic);
         await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.CliEnvironment.FullPath(path)) : null;
         var client = await run.ConnectAsync();
-        if (file is null && run.CliEnvironment.IsInTerminal) run.Terminal.Note($"Type records, and end with {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
+        if (file is null && run.CliEnvironment.IsInTerminal) run.Terminal.Note($"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
         var records = ReadAsync(run, file ?? run.CliEnvironment.In);
         if (run.IsDryRun)
         {
@@ -98,7 +98,7 @@ internal sealed class Produce : Verb
             }
             catch (FormatException e)
             {
-                throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is no record.", e.Message, "Correct it, and go on from that line. --dry-run checks without writing.");
+                throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is not a valid record.", e.Message, "Fix the line and resume from there. Use --dry-run to validate the input without writing.");
             }
 
             yield return Complete(record with { Line = number });

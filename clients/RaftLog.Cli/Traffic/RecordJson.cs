@@ -40,11 +40,11 @@ internal static class RecordJson
         }
         catch (JsonException e)
         {
-            throw new FormatException(e.BytePositionInLine is { } at ? $"It is not one JSON object on one line: look at byte {at + 1}." : e.Message, e);
+            throw new FormatException(e.BytePositionInLine is { } at ? $"Expected one JSON object per line. Invalid JSON at byte {at + 1}." : e.Message, e);
         }
         catch (InvalidOperationException e)
         {
-            throw new FormatException($"It has a string that is not Unicode, or a field of the wrong type: {e.Message}", e);
+            throw new FormatException($"A string is not valid Unicode, or a field has the wrong type: {e.Message}", e);
         }
     }
 
@@ -57,16 +57,16 @@ internal static class RecordJson
 
     private static OutgoingRecord Read(JsonElement record)
     {
-        const string Form = """A record is like {"key": "a", "value": "b"}. To send each line as a value, leave --format out.""";
-        if (record.ValueKind != JsonValueKind.Object) throw new FormatException($"It is no object. {Form}");
+        const string Form = """A record looks like {"key": "a", "value": "b"}. To send each line as a value, omit --format.""";
+        if (record.ValueKind != JsonValueKind.Object) throw new FormatException($"The line is not a JSON object. {Form}");
         if (record.EnumerateObject().Select(static part => part.Name).Except(Known).FirstOrDefault() is { } unknown)
-            throw new FormatException($"There is no field '{unknown}'. {(Spelling.Closest(unknown, Known) is { } near ? $"Did you mean '{near}'?" : Form)}");
-        if (!record.TryGetProperty("value", out _) && !record.TryGetProperty("value" + Base64, out _)) throw new FormatException("It has no value. That of a tombstone is null.");
+            throw new FormatException($"Unknown field '{unknown}'. {(Spelling.Closest(unknown, Known) is { } near ? $"Did you mean '{near}'?" : Form)}");
+        if (!record.TryGetProperty("value", out _) && !record.TryGetProperty("value" + Base64, out _)) throw new FormatException("The value field is missing. For a tombstone, set it to null.");
         return new OutgoingRecord(BytesOf(record, "key"), BytesOf(record, "value"))
         {
             Partition = Find(record, "partition") is not { } partition ? null
                 : partition.ValueKind == JsonValueKind.Number && partition.TryGetInt32(out var number) && number >= 0 ? number
-                : throw new FormatException("Its partition must be a whole number, 0 or more."),
+                : throw new FormatException("The partition must be a whole number, 0 or more."),
             Timestamp = Find(record, "timestamp") is { } timestamp ? TimeOf(timestamp) : null,
             Headers = Find(record, "headers") is { } headers ? HeadersOf(headers) : null,
         };
@@ -78,8 +78,8 @@ internal static class RecordJson
     {
         (var plain, null) => BytesOf(plain),
         (null, { ValueKind: JsonValueKind.String } encoded) when encoded.TryGetBytesFromBase64(out var bytes) => bytes,
-        (null, _) => throw new FormatException($"Its {name}{Base64} is not Base64."),
-        _ => throw new FormatException($"It has both {name} and {name}{Base64}."),
+        (null, _) => throw new FormatException($"{name}{Base64} is not valid Base64."),
+        _ => throw new FormatException($"The record has both {name} and {name}{Base64}."),
     };
 
     private static byte[]? BytesOf(JsonElement? element) => element switch
@@ -94,7 +94,7 @@ internal static class RecordJson
         JsonValueKind.Number when time.TryGetInt64(out var milliseconds) && milliseconds >= 0 && milliseconds <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() =>
             DateTimeOffset.FromUnixTimeMilliseconds(milliseconds),
         JsonValueKind.String when PositionSpec.TryParseTime(time.GetString() ?? "", out var parsed) => parsed,
-        _ => throw new FormatException("Its timestamp must be milliseconds since 1970, or a time with its zone such as 2026-01-31T10:00:00Z."),
+        _ => throw new FormatException("The timestamp must be epoch milliseconds, or ISO 8601 with a time zone, such as 2026-01-31T10:00:00Z."),
     };
 
     /// <summary>Accepts an array, which allows duplicate header names, or an object, which is easier to write by hand.</summary>
@@ -103,6 +103,6 @@ internal static class RecordJson
         JsonValueKind.Object => [.. headers.EnumerateObject().Select(static header => new RecordHeader(header.Name, BytesOf(header.Value)))],
         JsonValueKind.Array when headers.EnumerateArray().All(static h => h.ValueKind == JsonValueKind.Object && Find(h, "key") is { ValueKind: JsonValueKind.String }) =>
             [.. headers.EnumerateArray().Select(static header => new RecordHeader(header.GetProperty("key").GetString() ?? "", BytesOf(header, "value")))],
-        _ => throw new FormatException("""Its headers must be like {"a": "b"} or [{"key": "a", "value": "b"}]."""),
+        _ => throw new FormatException("""The headers must look like {"a": "b"} or [{"key": "a", "value": "b"}]."""),
     };
 }

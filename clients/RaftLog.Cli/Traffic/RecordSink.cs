@@ -18,7 +18,7 @@ internal sealed class RecordSink
     private RaftLogException? _failure;
     private long _records;
 
-    internal static Option<CompressionCodec> CompressionOption() => Values.Choice<CompressionCodec>("--compression", "How batches are compressed; by default not at all.", "-z");
+    internal static Option<CompressionCodec> CompressionOption() => Values.Choice<CompressionCodec>("--compression", "The compression codec. Default: none.", "-z");
 
     /// <summary>The result of <c>--dry-run</c>.</summary>
     internal static Row Planned(string topic, long records) => new() { { "topic", topic }, { "records", records }, { "partitions", Cell.Table([]) }, { "status", "planned" } };

@@ -47,6 +47,6 @@ internal sealed class RecordTemplate
             text.Clear();
         }
 
-        FormatException Wrong() => new($@"a template with some of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no other escapes than \n \t \r \0 \\ %%");
+        FormatException Wrong() => new($@"a template with at least one of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no escapes other than \n \t \r \0 \\ %%");
     }
 }

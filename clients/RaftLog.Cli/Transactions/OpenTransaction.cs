@@ -11,7 +11,7 @@ internal sealed record OpenTransaction(TopicPartition Partition, ProducerDescrip
     private static readonly TimeSpan SilenceDefault = TimeSpan.FromMinutes(15);
 
     internal static Option<TimeSpan?> SilenceOption() =>
-        Values.Duration("--silent-for", "How long a producer that no coordinator knows must not have written for its transaction to hang; 15m by default.");
+        Values.Duration("--silent-for", "Treat a transaction that no coordinator lists as hanging once its producer has been idle this long. Default: 15m.");
 
     /// <summary>
     /// Finds a topic's open transactions. Coordinators omit ids that the user may not describe, so an unlisted transaction counts as hanging only

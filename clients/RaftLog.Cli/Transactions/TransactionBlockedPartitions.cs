@@ -13,8 +13,8 @@ internal sealed record TransactionBlockedPartitions(string Topic, IReadOnlyList<
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
 
-    internal string Sentence => $"{(From.Count == 1 ? "An open transaction holds" : "Open transactions hold")} back "
-        + $"{Phrases.List(From.Select(partition => $"{Topic}/{partition.Key} from offset {partition.Value} on"))}.";
+    internal string Sentence => $"{(From.Count == 1 ? "An open transaction blocks" : "Open transactions block")} read_committed consumers of "
+        + $"{Phrases.List(From.Select(partition => $"{Topic}/{partition.Key} at offset {partition.Value}"))}.";
 
     internal string Command => $"raftlog txn list --topic {Topic}";
 

@@ -6,12 +6,12 @@ internal sealed class TxnAbort : Verb
     private const string Kind = "TransactionAbort";
     private const string StateTopic = "__transaction_state";
 
-    private readonly Argument<string[]> _ids = Values.Names("id", "Transactional ids. Their producers are fenced, and have to be started again.", isOptional: true);
-    private readonly Option<string?> _hangingIn = Values.Text("--hanging-in", "TOPIC", "Abort what is open in this topic and no coordinator is going to end.");
+    private readonly Argument<string[]> _ids = Values.Names("id", "Transactional ids. Their producers are fenced and must be restarted.", isOptional: true);
+    private readonly Option<string?> _hangingIn = Values.Text("--hanging-in", "TOPIC", "Abort this topic's hanging transactions, which no coordinator will complete.");
     private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
 
     public TxnAbort()
-        : base("abort", "Abort open transactions, so that readers go on.", "raftlog txn abort payments", "raftlog txn abort --hanging-in orders")
+        : base("abort", "Abort open transactions to unblock read_committed consumers.", "raftlog txn abort payments", "raftlog txn abort --hanging-in orders")
     {
         Add(_ids);
         Add(_hangingIn, NameKind.Topic);
@@ -21,10 +21,10 @@ internal sealed class TxnAbort : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (ids, topic) = (run.Get(_ids), run.Get(_hangingIn));
-        if ((ids.Length == 0) == (topic is null)) throw run.WrongUse("It takes either transactional ids or --hanging-in.");
+        if ((ids.Length == 0) == (topic is null)) throw run.WrongUse("Specify either transactional ids or --hanging-in.");
         var admin = (await run.ConnectAsync()).Admin;
         var changes = topic is null ? await FenceAsync(admin, ids, run.Token) : await AbortHangingAsync(admin, topic, run.Get(_silence), run.Token);
-        if (changes.Count == 0) run.Output.List(Kind, [], run.Advise($"No transaction hangs in topic {topic}. To see what is open: raftlog txn list --topic {topic}"));
+        if (changes.Count == 0) run.Output.List(Kind, [], run.Advise($"Topic {topic} has no hanging transactions. List its open transactions: raftlog txn list --topic {topic}"));
         else await run.ConfirmAndApplyAsync(Kind, changes);
     }
 
@@ -37,8 +37,8 @@ internal sealed class TxnAbort : Verb
             if (transaction.State != "Ongoing")
             {
                 var advice = transaction.State.StartsWith("Prepare", StringComparison.Ordinal)
-                    ? "It is decided, and ends when all its partitions can be written: raftlog cluster health"
-                    : "If readers wait all the same: raftlog txn list --topic TOPIC";
+                    ? "The outcome is already decided. The transaction completes when all its partitions accept writes. Check them: raftlog cluster health"
+                    : "If consumers are still blocked: raftlog txn list --topic TOPIC";
                 throw new CliException(ExitCode.Conflict, "Nothing was aborted.", $"The transaction of {id} is not open: its state is {transaction.State}.", advice);
             }
 
@@ -58,7 +58,7 @@ internal sealed class TxnAbort : Verb
         Change Abort(OpenTransaction open)
         {
             var what = $"the transaction of producer {open.Producer.ProducerId} in {open.Partition} from offset {open.Producer.TransactionStartOffset}";
-            var doubt = open.Known is null ? ", which belongs to no transactional id that you may see" : "";
+            var doubt = open.Known is null ? ", which belongs to no transactional id that you are authorized to describe" : "";
             return new Change($"abort {what}{doubt}", $"Aborted {what}.", open.ToRow(), () => admin.AbortTransactionAsync(open.Partition, open.Producer, ct));
         }
     }
@@ -71,6 +71,6 @@ internal sealed class TxnAbort : Verb
     {
         if (!await admin.DescribeTopicsAsync(ct).AnyAsync(static topic => topic.Name == StateTopic && topic.Partitions.Any(static p => p.Leader < 0), ct)) return;
         throw new CliException(
-            ExitCode.Conflict, "Nothing was aborted.", $"A partition of {StateTopic} has no leader, so a transaction that is unknown may still go on.", "raftlog cluster health");
+            ExitCode.Conflict, "Nothing was aborted.", $"A partition of {StateTopic} has no leader, so a transaction that appears to be hanging may still be active.", "raftlog cluster health");
     }
 }

@@ -6,7 +6,7 @@ internal sealed class TxnDescribe : Verb
     private readonly Argument<string> _id = Values.Name("id", "The transactional id.");
 
     public TxnDescribe()
-        : base("describe", "Show how far the last transaction of an id is, and in which partitions.", "raftlog txn describe payments") => Add(_id);
+        : base("describe", "Show the state and partitions of a transactional id's latest transaction.", "raftlog txn describe payments") => Add(_id);
 
     internal static Row RowOf(TransactionDescription transaction) => new()
     {

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Transactions;
 /// <summary><c>raftlog txn list</c></summary>
 internal sealed class TxnList : Verb
 {
-    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "List what is open in this topic and keeps its readers waiting, and whether it hangs.");
+    private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "List this topic's open transactions, and show which are hanging.");
     private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
 
     public TxnList()
@@ -28,6 +28,6 @@ internal sealed class TxnList : Verb
         }
 
         var listings = await admin.ListTransactionsAsync(run.Token).ToListAsync(run.Token);
-        run.Output.List("TransactionList", listings.Select(RowOf), "There are no transactional ids that you may see.");
+        run.Output.List("TransactionList", listings.Select(RowOf), "There are no transactional ids that you are authorized to describe.");
     }
 }

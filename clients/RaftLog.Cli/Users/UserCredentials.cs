@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Users;
 internal static class UserCredentials
 {
     /// <summary>Passwords are never passed as arguments, which are visible in the shell history and the process list.</summary>
-    internal static Option<string?> PasswordFile() => Values.Text("--password-file", "FILE", "A file with the new password. Without it the password is asked for, or is a line of stdin.");
+    internal static Option<string?> PasswordFile() => Values.Text("--password-file", "FILE", "A file with the new password. Default: prompt for the password, or read one line from stdin.");
 
     internal static Cell MechanismsOf(IEnumerable<SaslMechanism> mechanisms) =>
         Cell.List(mechanisms.Select(static mechanism => mechanism == SaslMechanism.ScramSha256 ? "SCRAM-SHA-256" : "SCRAM-SHA-512").Order(StringComparer.Ordinal));
@@ -14,21 +14,21 @@ internal static class UserCredentials
 
     /// <exception cref="CliException">There is no such user.</exception>
     internal static async Task<UserListing> GetAsync(AdminClient admin, string name, CancellationToken ct) => await FindAsync(admin, name, ct)
-        ?? throw new CliException(ExitCode.NotFound, $"There is no user {name}.", "The cluster keeps no password under that name.", "raftlog user list");
+        ?? throw new CliException(ExitCode.NotFound, $"User {name} does not exist.", "The cluster has no SCRAM credentials for that name.", "raftlog user list");
 
     /// <exception cref="CliException">The password is empty, contains unusable characters, or differs from its confirmation.</exception>
     internal static async Task<string> ReadPasswordAsync(Invocation run, Option<string?> file, string user)
     {
         var path = run.Get(file);
-        var password = path is null ? await run.Terminal.AskSecretAsync($"New password of {user}", run.Token) : UserFile.ReadSecret(file.Name, run.CliEnvironment.FullPath(path));
-        if (password.Length == 0) throw Refused("It is empty.");
+        var password = path is null ? await run.Terminal.AskSecretAsync($"New password for {user}", run.Token) : UserFile.ReadSecret(file.Name, run.CliEnvironment.FullPath(path));
+        if (password.Length == 0) throw Refused("The password is empty.");
 
         // Password files are trimmed when read, so a password with surrounding whitespace would be unusable.
         if (password.Any(static c => char.IsControl(c) || c == '\uFFFD') || password.Trim() != password)
-            throw Refused("It has several lines, control characters or white space at an end, or is not UTF-8.");
+            throw Refused("The password contains line breaks, control characters, leading or trailing whitespace, or invalid UTF-8.");
         var isTyped = path is null && run.CliEnvironment.IsInTerminal;
-        return !isTyped || await run.Terminal.AskSecretAsync("Once more", run.Token) == password ? password : throw Refused("The two that were typed differ.");
+        return !isTyped || await run.Terminal.AskSecretAsync("Confirm password", run.Token) == password ? password : throw Refused("The passwords do not match.");
 
-        CliException Refused(string why) => new(ExitCode.WrongUse, "The password was not set.", why, $"Type it at a terminal, give it as a line of stdin, or use {file.Name}.");
+        CliException Refused(string why) => new(ExitCode.WrongUse, "The password was not set.", why, $"Enter the password at the prompt, pipe it to stdin, or use {file.Name}.");
     }
 }

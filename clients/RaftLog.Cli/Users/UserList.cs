@@ -4,12 +4,12 @@ namespace RaftLog.Cli.Users;
 internal sealed class UserList : Verb
 {
     public UserList()
-        : base("list", "List the users whose passwords the cluster keeps.", "raftlog user list") => Aliases.Add("ls");
+        : base("list", "List the users that have SCRAM credentials.", "raftlog user list") => Aliases.Add("ls");
 
     internal override async Task RunAsync(Invocation run)
     {
         var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
         var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } });
-        run.Output.List("UserList", rows, run.Advise("There are no users. To make one: raftlog user add NAME"));
+        run.Output.List("UserList", rows, run.Advise("There are no users. To add one: raftlog user add NAME"));
     }
 }

@@ -7,7 +7,7 @@ internal sealed class UserPasswd : Verb
     private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserPasswd()
-        : base("passwd", "Change a user's password, for each mechanism that it has one for.", "raftlog user passwd alice")
+        : base("passwd", "Change a user's password for all of the user's SCRAM mechanisms.", "raftlog user passwd alice")
     {
         Add(_name);
         Add(_passwordFile);

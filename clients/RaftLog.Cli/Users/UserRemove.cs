@@ -8,7 +8,7 @@ internal sealed class UserRemove : Verb
     private readonly Argument<string> _name = Values.Name("name", "The user.");
 
     public UserRemove()
-        : base("remove", "Remove a user's passwords. Its rules and quotas stay.", "raftlog user remove alice") => Add(_name);
+        : base("remove", "Delete a user's SCRAM credentials. The user's ACLs and quotas are kept.", "raftlog user remove alice") => Add(_name);
 
     internal override async Task RunAsync(Invocation run)
     {
@@ -16,8 +16,8 @@ internal sealed class UserRemove : Verb
         var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
         var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync("UserRemove", new Change(
-            $"remove user {user.Name}, who can then log in no more",
-            run.Advise($"Removed user {user.Name}. Its rules would hold for the next user of that name: raftlog acl remove --user {Phrases.Word(user.Name)}"),
+            $"remove user {user.Name}, who will no longer be able to authenticate",
+            run.Advise($"Removed user {user.Name}. The user's ACLs remain and would apply to a new user with that name. To remove them: raftlog acl remove --user {Phrases.Word(user.Name)}"),
             new Row { { "name", user.Name } },
             async () =>
             {
