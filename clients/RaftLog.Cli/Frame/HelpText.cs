@@ -25,13 +25,19 @@ internal static class HelpText
     {
         var text = new StringBuilder();
         foreach (var paragraph in (command.Description ?? "").Split('\n')) text.AppendJoin('\n', Wrap(paragraph, Width)).Append('\n');
-        var words = command is Verb ? command.Arguments.Select(NameOf) : ["COMMAND"];
-        text.Append("\nUsage:\n  ").AppendJoin(' ', [CommandTree.PathOf(command), .. words, "[options]"]).Append('\n');
+        text.Append("\nUsage:\n  ").Append(UsageOf(command)).Append('\n');
         Section(text, "Commands", command.Subcommands.Where(static c => !c.Hidden).Select(static c => (c.Name, c.Description?.Split('\n')[0])));
         Section(text, "Arguments", command.Arguments.Select(static a => (a.Name.ToUpperInvariant(), a.Description)));
         Section(text, "Options", command.Options.Where(static o => !o.Hidden).Select(static o => (NameOf(o), o.Description)));
         if (command is Verb verb) text.Append("\nExamples:\n").AppendJoin("", verb.Examples.Select(static example => $"  {example}\n"));
         return text.Append('\n').Append(command is CommandTree ? ExitCodes : "Global options and exit codes: raftlog --help\n").ToString();
+    }
+
+    /// <summary>Returns a command's synopsis, such as <c>raftlog user add NAME [options]</c>.</summary>
+    internal static string UsageOf(Command command)
+    {
+        var arguments = command is Verb ? command.Arguments.Select(NameOf) : ["COMMAND"];
+        return string.Join(' ', arguments.Prepend(CommandTree.PathOf(command)).Append("[options]"));
     }
 
     private static string NameOf(Argument argument)

@@ -2,7 +2,7 @@ using System.CommandLine.Parsing;
 
 namespace RaftLog.Cli;
 
-/// <summary>Finds the first usage error in a command line. Later arguments are not echoed, because one may be a misplaced password.</summary>
+/// <summary>Finds the first usage error in a command line. Surplus arguments are not echoed, because one may be a misplaced password.</summary>
 internal static class UsageErrors
 {
     internal static CliException Of(Command command, string why) =>
@@ -28,7 +28,7 @@ internal static class UsageErrors
                 : $"Specify one of these commands: {string.Join(", ", names)}.";
         }
 
-        if (line.UnmatchedTokens is [var surplus, ..]) return $"'{surplus}' is one word too many.";
+        if (line.UnmatchedTokens.Count > 0) return $"Too many arguments. Usage: {HelpText.UsageOf(command)}";
         return line.Errors.Count == 0 ? null : line.Errors[0] switch
         {
             { SymbolResult: ArgumentResult { Tokens.Count: 0, Parent: CommandResult } missing } => $"{missing.Argument.Name.ToUpperInvariant()} is missing.",
