@@ -1,4 +1,3 @@
-using System.CommandLine.Help;
 using RaftLog.Cli.Acls;
 using RaftLog.Cli.Benchmarks;
 using RaftLog.Cli.Brokers;
@@ -17,19 +16,11 @@ using RaftLog.Cli.Users;
 namespace RaftLog.Cli;
 
 /// <summary>All commands and subcommands, in help order.</summary>
-internal sealed class CommandTree : Command
+internal sealed class CommandTree : CliRootCommand
 {
     public CommandTree()
         : base("raftlog", "The RaftLog command-line tool. All commands except dev, broker, explain and topic discard-corrupt also work with Apache Kafka.")
     {
-        foreach (var option in Globals.All.Concat(Connection.All.Select(static setting => setting.Option)).Append(Connection.Profile))
-        {
-            option.Recursive = true;
-            Add(option);
-        }
-
-        Add(new HelpOption("--help", "-h") { Description = "Show help and examples for a command." });
-
         Add(new Dev());
         Add(new Command("broker", "Run a broker, or inspect its configuration and data directory.")
         {
@@ -65,15 +56,4 @@ internal sealed class CommandTree : Command
         Add(CompletionVerb.ForAllShells());
         Add(new VersionVerb());
     }
-
-    internal GlobalOptions Globals { get; } = new();
-
-    internal ConnectionOptions Connection { get; } = new();
-
-    /// <summary>Returns a command's full name, such as <c>raftlog topic list</c>.</summary>
-    internal static string PathOf(Command command) =>
-        command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{PathOf(parent)} {command.Name}" : command.Name;
-
-    /// <summary>Parses with response files disabled: an argument that starts with <c>@</c> is an offset or user text.</summary>
-    internal ParseResult Read(IReadOnlyList<string> arguments) => Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
 }

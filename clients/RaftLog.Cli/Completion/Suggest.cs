@@ -14,7 +14,7 @@ internal static partial class Suggest
 
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    internal static async Task<IEnumerable<string>> ForAsync(CommandTree tree, string[] words, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    internal static async Task<IEnumerable<string>> ForAsync(CliRootCommand tree, string[] words, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         if (words is not [.. var before, [':', .. var typed]]) return [];
         var line = tree.Read(before);
@@ -36,7 +36,7 @@ internal static partial class Suggest
     private static Argument? NextArgument(CommandResult command) =>
         command.Command.Arguments.FirstOrDefault(argument => (command.GetResult(argument)?.Tokens.Count ?? 0) < argument.Arity.MaximumNumberOfValues);
 
-    private static async Task<List<string>> ReadAsync(NameKind kind, CommandTree tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    private static async Task<List<string>> ReadAsync(NameKind kind, CliRootCommand tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         using var soon = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
         await using var run = new Invocation(tree, line, cliEnvironment with { Error = TextWriter.Null, IsInTerminal = false }, soon.Token);

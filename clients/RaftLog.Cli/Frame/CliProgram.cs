@@ -58,14 +58,14 @@ internal static class CliProgram
         {
             const string Advice = "The cluster may still have applied the request, so check before you retry.";
             return run.IsInterrupted
-                ? new CliException(ExitCode.Interrupted, $"{CommandTree.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
-                : new CliException(ExitCode.TimedOut, $"{CommandTree.PathOf(verb)} did not finish.", "The --timeout expired.", $"Increase --timeout. {Advice}");
+                ? new CliException(ExitCode.Interrupted, $"{CliRootCommand.PathOf(verb)} did not finish.", "It was interrupted.", Advice)
+                : new CliException(ExitCode.TimedOut, $"{CliRootCommand.PathOf(verb)} did not finish.", "The --timeout expired.", $"Increase --timeout. {Advice}");
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))
         {
             run.Terminal.Detail(e.ToString().Split('\n'));
             return Failures.Explain(e) is { } failure ? run.Advise(failure) : new CliException(
-                ExitCode.Failed, $"{CommandTree.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and include the output in a bug report.");
+                ExitCode.Failed, $"{CliRootCommand.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and include the output in a bug report.");
         }
     }
 }

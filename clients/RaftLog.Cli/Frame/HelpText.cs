@@ -30,14 +30,14 @@ internal static class HelpText
         Section(text, "Arguments", command.Arguments.Select(static a => (a.Name.ToUpperInvariant(), a.Description)));
         Section(text, "Options", command.Options.Where(static o => !o.Hidden).Select(static o => (NameOf(o), o.Description)));
         if (command is Verb verb) text.Append("\nExamples:\n").AppendJoin("", verb.Examples.Select(static example => $"  {example}\n"));
-        return text.Append('\n').Append(command is CommandTree ? ExitCodes : "Global options and exit codes: raftlog --help\n").ToString();
+        return text.Append('\n').Append(command is CliRootCommand ? ExitCodes : "Global options and exit codes: raftlog --help\n").ToString();
     }
 
     /// <summary>Returns a command's synopsis, such as <c>raftlog user add NAME [options]</c>.</summary>
     internal static string UsageOf(Command command)
     {
         var arguments = command is Verb ? command.Arguments.Select(NameOf) : ["COMMAND"];
-        return string.Join(' ', arguments.Prepend(CommandTree.PathOf(command)).Append("[options]"));
+        return string.Join(' ', arguments.Prepend(CliRootCommand.PathOf(command)).Append("[options]"));
     }
 
     private static string NameOf(Argument argument)

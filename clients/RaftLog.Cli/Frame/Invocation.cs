@@ -10,7 +10,7 @@ internal sealed class Invocation : IAsyncDisposable
     private readonly CancellationToken _interrupt;
     private Connection? _connection;
 
-    internal Invocation(CommandTree tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    internal Invocation(CliRootCommand tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         (Tree, _line, CliEnvironment, _interrupt) = (tree, line, cliEnvironment, interrupt);
         var globals = tree.Globals;
@@ -22,7 +22,7 @@ internal sealed class Invocation : IAsyncDisposable
         Output = new Printer(cliEnvironment, GetIfRight(globals.Output), Terminal);
     }
 
-    internal CommandTree Tree { get; }
+    internal CliRootCommand Tree { get; }
 
     internal CliEnvironment CliEnvironment { get; }
 
@@ -60,7 +60,7 @@ internal sealed class Invocation : IAsyncDisposable
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 
     /// <summary>Creates a usage error for arguments that are valid individually but not in combination.</summary>
-    internal CliException WrongUse(string why) => Cli.UsageErrors.Of(_line.CommandResult.Command, why);
+    internal CliException WrongUse(string why) => UsageErrors.Of(_line.CommandResult.Command, why);
 
     /// <summary>Adds this invocation's connection flags to the suggested command at the end of the text.</summary>
     internal string Advise(string text) => SuggestedCommands.LeadTo(SuggestedCommands.FlagsOf(this), text);

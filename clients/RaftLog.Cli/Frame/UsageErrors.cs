@@ -6,7 +6,7 @@ namespace RaftLog.Cli;
 internal static class UsageErrors
 {
     internal static CliException Of(Command command, string why) =>
-        new(ExitCode.WrongUse, $"Invalid usage of {CommandTree.PathOf(command)}.", why, $"{CommandTree.PathOf(command)} --help");
+        new(ExitCode.WrongUse, $"Invalid usage of {CliRootCommand.PathOf(command)}.", why, $"{CliRootCommand.PathOf(command)} --help");
 
     /// <summary>Returns the first usage error, or null if there is none.</summary>
     internal static CliException? In(ParseResult line) => ReasonIn(line) is { } why ? Of(line.CommandResult.Command, why) : null;
