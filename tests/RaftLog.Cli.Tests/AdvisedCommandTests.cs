@@ -38,7 +38,7 @@ public class AdvisedCommandTests(LiveCluster live)
         var one = await elsewhere.RunAsync($"{flags} topic describe {missing} -o json");
         var many = await elsewhere.RunAsync($"{flags} topic delete {missing} {missing}-too --yes");
 
-        var advice = $"See which topics there are: raftlog {flags} topic list";
+        var advice = $"List the topics: raftlog {flags} topic list";
         Assert.Contains($"  try: {advice}\n", one.Error, StringComparison.Ordinal);
         Assert.Contains($"\"{advice}\"", one.Out, StringComparison.Ordinal);
         Assert.Contains($"  try: {advice}\n", many.Error, StringComparison.Ordinal);
@@ -58,7 +58,7 @@ public class AdvisedCommandTests(LiveCluster live)
     [Theory]
     [InlineData("To start one on this machine: raftlog dev")]
     [InlineData("See all keys with their defaults: raftlog broker config show --all")]
-    [InlineData("Choose another one, or make it: raftlog profile add staging -b HOST:PORT")]
+    [InlineData("Choose another profile, or create it: raftlog profile add staging -b HOST:PORT")]
     [InlineData("raftlog cluster node drain --help")]
     [InlineData("Start another broker.")]
     public async Task Advice_that_needs_no_cluster_stays_as_it_is(string advice)

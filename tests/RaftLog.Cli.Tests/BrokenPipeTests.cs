@@ -28,6 +28,6 @@ public class BrokenPipeTests(LiveCluster live)
 
         var outcome = await scene.Shell.Start(["produce", scene.Payments, "-f", "%k:%v"], new MemoryStream("a:1\nbad"u8.ToArray()), new BrokenPipe()).Ended;
 
-        outcome.Fails(ExitCode.Failed, "Line 2", "All lines up to line 1 are written.");
+        outcome.Fails(ExitCode.Failed, "Line 2", "All lines up to line 1 were written.");
     }
 }

@@ -31,7 +31,7 @@ public partial class BrokerTests(LiveCluster live)
         await client.DoAsync("produce kept", "one");
         (await dev.InterruptAsync()).Expect(ExitCode.Done);
 
-        (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(ExitCode.Conflict, "has the data of 3");
+        (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(ExitCode.Conflict, "was created for 3 brokers");
         (dev, client) = await Samples.StartDevAsync(live, shell);
 
         Assert.Equal("one\n", (await client.DoAsync("consume kept -n 1")).Out);
@@ -78,7 +78,7 @@ public partial class BrokerTests(LiveCluster live)
         {
             var outcome = await shell.RunAsync($"dev {others} {option} {port} {where}");
 
-            outcome.Fails(ExitCode.Failed, $"Port {port}", "is in use", $"give another {option};");
+            outcome.Fails(ExitCode.Failed, $"Port {port}", "is in use", $"choose a different {option};");
             Assert.Equal([own], Directory.GetFileSystemEntries(shell.Folder));
         }
     }
@@ -89,7 +89,7 @@ public partial class BrokerTests(LiveCluster live)
         var shell = live.WithoutBroker();
 
         await shell.DoAsync("dev --dry-run --nodes 3 --admin-port 9095");
-        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.WrongUse, "--port 9092 and --admin-port 9094 have to be at least 3 apart");
+        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.WrongUse, "--port 9092 and --admin-port 9094 must be at least 3 apart");
         (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.WrongUse, "raftlog broker run");
         (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.WrongUse, "did you mean 'retention.ms'?");
     }
@@ -115,7 +115,7 @@ public partial class BrokerTests(LiveCluster live)
         var file = shell.Write("broker.yaml", "node:\n  dataDri: x\n");
         shell.Variables["RAFTLOG__ADMIN__PORT"] = "99999";
 
-        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.WrongUse, "2 mistakes", "did you mean 'dataDir'?");
+        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.WrongUse, "2 errors", "did you mean 'dataDir'?");
 
         Assert.Equal([$"{file}:2:3", "RAFTLOG__ADMIN__PORT"], outcome.Items.Select(static finding => finding.GetProperty("source").GetString()));
         (await shell.RunAsync("broker config check --config nowhere.yaml")).Fails(ExitCode.WrongUse, "no such file");

@@ -23,12 +23,12 @@ public class ConsumeTests(LiveCluster live)
 
     [Theory]
     [InlineData("--from 42", "an offset (@42)")]
-    [InlineData("--from 2026-01-31T10:00", "with its zone")]
+    [InlineData("--from 2026-01-31T10:00", "with a time zone")]
     [InlineData("--grep (", "a regular expression")]
     [InlineData("-f %x", "%t %p %o %k %v")]
-    [InlineData("-f %v -o yaml", "leave one out")]
-    [InlineData("-g a --until end", "reading without one")]
-    [InlineData("-g a --grep b", "would lose the records")]
+    [InlineData("-f %v -o yaml", "cannot be combined with --output")]
+    [InlineData("-g a --until end", "cannot be combined with --group")]
+    [InlineData("-g a --grep b", "would commit records that were not printed")]
     [InlineData("-g a --from @3", "raftlog group seek")]
     public async Task What_could_mean_two_things_is_refused(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.WrongUse, reason);
 

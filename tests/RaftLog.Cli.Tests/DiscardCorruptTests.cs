@@ -31,7 +31,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         Assert.Equal("1 2 1 lost", string.Join(' ', ((string[])["firstOffset", "endOffset", "records", "state"]).Select(field => range.GetProperty(field))));
         (await shell.RunAsync(Command)).Fails(ExitCode.WrongUse, "permanently discard 1 corrupt range of orders/0 with up to 1 record", "--yes");
         shell.IsTerminal = true;
-        (await shell.RunAsync(Command, "n\n")).Fails(ExitCode.Failed, "transaction marker", "FIRST-OFFSET", $"Go on, at {shell.Variables["RAFTLOG_ADMIN_URL"]}/?");
+        (await shell.RunAsync(Command, "n\n")).Fails(ExitCode.Failed, "transaction marker", "FIRST-OFFSET", $"Continue on {shell.Variables["RAFTLOG_ADMIN_URL"]}/?");
         shell.IsTerminal = false;
 
         var explained = await Explained.UntilAsync(shell, "partition orders/0 --for 100ms", static seen => seen.Codes.Contains("damaged"));

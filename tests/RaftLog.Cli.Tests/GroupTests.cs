@@ -55,7 +55,7 @@ public class GroupTests(LiveCluster live)
 
         var preview = await scene.DoAsync($"group seek billing --to {DisplayFormat.Time(Scene.Dawn.AddHours(1))} --dry-run");
         Assert.Equal(
-            ["Would move group billing in 3 partitions, so that it skips 0 records and reads 2 again.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
+            ["Would reset the offsets of group billing in 3 partitions, skipping 0 records and reprocessing 2.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
             preview.Rows.Select(row => row.Replace(scene.Billing, "billing", StringComparison.Ordinal).Replace(scene.Orders, "orders", StringComparison.Ordinal)));
         await scene.DoAsync("group seek billing --by 9 -p 0 --yes");
         await scene.DoAsync("group seek billing --by -9 -p 1 --yes");
@@ -81,7 +81,7 @@ public class GroupTests(LiveCluster live)
         await Samples.WorkerAsync(scene);
 
         Assert.Equal("worker-1", (await scene.DoAsync("group describe billing -o json")).Item.GetProperty("members")[0].GetProperty("instance").GetString());
-        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.Conflict, "It has 1 member.");
+        (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.Conflict, "The group has 1 active member.");
         (await scene.RunAsync("group delete billing --yes")).Fails(ExitCode.Conflict, "NON_EMPTY_GROUP");
         (await scene.RunAsync("group remove-member billing worker-2 --yes")).Fails(ExitCode.NotFound, "has no member worker-2");
         await scene.DoAsync("group remove-member billing worker-1 --yes");

@@ -16,11 +16,11 @@ public class GuessedEndpointTests(LiveCluster live)
         var shell = Guessing(live.Administrator(), other);
 
         // Brokers that are slow to say who they are count as silent, and then the endpoint is believed.
-        var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("does not say", StringComparison.Ordinal));
+        var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
         var bundle = await shell.DoAsync("debug bundle --file b.zip");
 
-        refusal.Fails(ExitCode.WrongUse, $"{other.AdminUrl}/ is of another cluster", "--admin-url");
-        Assert.Contains("is of another cluster", bundle.Out, StringComparison.Ordinal);
+        refusal.Fails(ExitCode.WrongUse, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
+        Assert.Contains("belongs to another cluster", bundle.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("metrics.txt", FilesOf(shell));
         await shell.DoAsync($"{Explain} --admin-url {other.AdminUrl}");
     }
@@ -44,7 +44,7 @@ public class GuessedEndpointTests(LiveCluster live)
         var outcome = await shell.DoAsync($"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} -o json");
 
         Assert.Equal("ProduceExplanation", outcome.Json.GetProperty("kind").GetString());
-        Assert.Contains($"This is the answer of {live.AdminUrl}", outcome.Error, StringComparison.Ordinal);
+        Assert.Contains($"Showing the response from {live.AdminUrl}", outcome.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public class MetadataTests(LiveCluster live)
         Assert.Equal("planned", Text(planned.Items[0], "status"));
         Assert.Contains("are lost: topics", planned.Error, StringComparison.Ordinal);
         (await scene.RunAsync(Recover)).Fails(ExitCode.WrongUse, "Add --yes");
-        (await scene.RunAsync("broker metadata recover nowhere --yes")).Fails(ExitCode.NotFound, "no such folder");
+        (await scene.RunAsync("broker metadata recover nowhere --yes")).Fails(ExitCode.NotFound, "does not exist");
         Assert.Equal(before, StorageTests.Fingerprint(scene));
 
         var term = (await scene.DoAsync($"{Recover} --yes -o json")).Items[0].GetProperty("term").GetInt32();
@@ -30,8 +30,8 @@ public class MetadataTests(LiveCluster live)
 
         var (dev, client) = await Samples.StartDevAsync(live, scene.Shell);
         Assert.Contains(scene.Orders, (await client.DoAsync("topic list")).Out, StringComparison.Ordinal);
-        (await scene.RunAsync($"{Recover} --yes")).Fails(ExitCode.Conflict, "A broker runs there");
-        (await scene.RunAsync(Inspect)).Fails(ExitCode.Conflict, "A broker runs there");
+        (await scene.RunAsync($"{Recover} --yes")).Fails(ExitCode.Conflict, "A broker is running");
+        (await scene.RunAsync(Inspect)).Fails(ExitCode.Conflict, "A broker is running");
         await dev.InterruptAsync();
     }
 

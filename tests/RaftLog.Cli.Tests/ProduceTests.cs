@@ -56,16 +56,16 @@ public class ProduceTests(LiveCluster live)
     }
 
     [Theory]
-    [InlineData("json", "{\"value\": 1", "look at byte")]
+    [InlineData("json", "{\"value\": 1", "Invalid JSON at byte")]
     [InlineData("json", "{\"valeu\": 1}", "Did you mean 'value'?")]
-    [InlineData("json", "{\"key\": \"a\"}", "It has no value.")]
+    [InlineData("json", "{\"key\": \"a\"}", "The value field is missing.")]
     [InlineData("json", "{\"value\": 1, \"value\": 2}", "value")]
-    [InlineData("json", "{\"value\": \"\\ud800\"}", "not Unicode")]
-    [InlineData("json", "{\"valueBase64\": \"!\"}", "not Base64")]
-    [InlineData("json", "{\"value\": 1, \"timestamp\": \"2026-01-31T10:00\"}", "with its zone")]
-    [InlineData("json", "{\"value\": 1, \"headers\": [1]}", "Its headers must be")]
-    [InlineData(@"%k\t%v\n", "no tab", @"It has no '\t'")]
-    [InlineData("%p,%v", "x,1", "Its partition is no number.")]
+    [InlineData("json", "{\"value\": \"\\ud800\"}", "not valid Unicode")]
+    [InlineData("json", "{\"valueBase64\": \"!\"}", "not valid Base64")]
+    [InlineData("json", "{\"value\": 1, \"timestamp\": \"2026-01-31T10:00\"}", "with a time zone")]
+    [InlineData("json", "{\"value\": 1, \"headers\": [1]}", "The headers must look like")]
+    [InlineData(@"%k\t%v\n", "no tab", @"is missing the '\t'")]
+    [InlineData("%p,%v", "x,1", "The partition is not a number.")]
     public async Task A_line_that_is_no_record_is_named(string format, string line, string reason) =>
         (await live.Administrator().RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))).Fails(ExitCode.Failed, "Line 2 of the input", reason);
 
@@ -92,14 +92,15 @@ public class ProduceTests(LiveCluster live)
 
         var outcome = await scene.RunAsync("produce payments -f json -o json", string.Join('\n', Keyless, "no record", Sound));
 
-        outcome.Fails(ExitCode.Failed, "INVALID_RECORD", "Line 1 is not confirmed.");
+        outcome.Fails(ExitCode.Failed, "INVALID_RECORD", "Line 1 was not acknowledged.");
         Assert.Equal((1, "1"), (outcome.Item.GetProperty("lastLine").GetInt32(), outcome.Item.GetProperty("unconfirmedLines")[0].GetString()));
     }
 
     [Theory]
-    [InlineData("+++", "All lines up to line 3 are written.")]
-    [InlineData("+-+", "Line 2 is not confirmed. All others up to line 3 are written.")]
-    [InlineData("-+- -+", "Lines 1, 3-5 are not confirmed. All others up to line 6 are written.")]
+    [InlineData("+++", "All lines up to line 3 were written.")]
+    [InlineData("-", "Line 1 was not acknowledged. No later lines were sent.")]
+    [InlineData("+-+", "Line 2 was not acknowledged. All other lines up to line 3 were written.")]
+    [InlineData("-+- -+", "Lines 1, 3-5 were not acknowledged. All other lines up to line 6 were written.")]
     public void People_are_told_which_lines_to_repeat(string answers, string sentence)
     {
         var ledger = new LineAckTracker();

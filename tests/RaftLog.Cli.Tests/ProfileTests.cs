@@ -20,7 +20,7 @@ public class ProfileTests(LiveCluster live)
         (await shell.RunAsync("profile add live -b a.example")).Fails(ExitCode.Conflict, "--replace");
         await shell.DoAsync("profile remove live --yes");
         Assert.Contains("bootstrap-servers localhost:9092 default", (await shell.DoAsync("profile show")).Rows);
-        (await shell.RunAsync("profile use live")).Fails(ExitCode.NotFound, "There is no profile live.");
+        (await shell.RunAsync("profile use live")).Fails(ExitCode.NotFound, "Profile live does not exist.");
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public class ProfileTests(LiveCluster live)
         var outcome = await scene.RunAsync("topic copy orders payments --to-profile second");
 
         if (isTried) outcome.Expect(ExitCode.Done);
-        else outcome.Fails(ExitCode.WrongUse, "There is no password", "as sasl-password-file in the profile");
+        else outcome.Fails(ExitCode.WrongUse, "No password for", "Set sasl-password-file in the profile");
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public class ProfileTests(LiveCluster live)
 
     [Theory]
     [InlineData("profiles:\n  a:\n    bootstrap-server: x\n", "profiles.yaml:3:5: unknown key 'bootstrap-server'; did you mean 'bootstrap-servers'?")]
-    [InlineData("profiles: [a]\n", "profiles.yaml:1:11: expected names with values")]
+    [InlineData("profiles: [a]\n", "profiles.yaml:1:11: expected a mapping")]
     [InlineData("profiles: {a\n", "profiles.yaml:")]
     [InlineData("current: a\nprofiles:\n  a: { tls: maybe }\n", "tls (from profile a) is 'maybe'")]
     public async Task A_mistake_in_the_file_is_told_with_its_place(string text, string reason)

@@ -18,8 +18,8 @@ public class StorageTests(LiveCluster live)
         Assert.Equal(["one", "two", "three"], ValuesOf(await scene.DoAsync($"{Dump} --records -o json")));
         Assert.Equal(["two"], ValuesOf(await scene.DoAsync($"{Dump} --records --from-offset 1 -n 1 -o json")));
         Assert.Contains("key=key value=two", (await scene.DoAsync($"{Dump} --records")).Out, StringComparison.Ordinal);
-        (await scene.RunAsync("broker storage verify .raftlog")).Fails(ExitCode.NotFound, "There is one below it");
-        (await scene.RunAsync("broker storage verify nowhere")).Fails(ExitCode.NotFound, "no such folder");
+        (await scene.RunAsync("broker storage verify .raftlog")).Fails(ExitCode.NotFound, "Use the data directory inside it");
+        (await scene.RunAsync("broker storage verify nowhere")).Fails(ExitCode.NotFound, "does not exist");
         (await scene.RunAsync("broker storage dump .raftlog/node-1 orders-1")).Fails(ExitCode.NotFound);
 
         Assert.Equal(before, Fingerprint(scene));
@@ -63,7 +63,7 @@ public class StorageTests(LiveCluster live)
         for (var i = 0; i < 5; i++) await client.DoAsync($"produce {scene.Orders}", new string('x', 700_000));
         await client.DoAsync($"topic trim {scene.Orders} --before @1 --yes");
         await client.DoAsync("topic delete gone --yes");
-        (await scene.RunAsync(Verify)).Fails(ExitCode.Conflict, "A broker runs there");
+        (await scene.RunAsync(Verify)).Fails(ExitCode.Conflict, "A broker is running");
         await dev.InterruptAsync();
 
         await scene.DoAsync(Verify);

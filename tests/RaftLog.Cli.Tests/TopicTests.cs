@@ -12,7 +12,7 @@ public class TopicTests(LiveCluster live)
         await scene.DoAsync("topic create payments -p 2 -r 2 -c retention.ms=7d -c cleanup.policy=compact,delete");
         (await scene.RunAsync("topic create payments")).Fails(ExitCode.Conflict, "--if-not-exists");
 
-        Assert.Contains("exists already", (await scene.DoAsync("topic create payments --if-not-exists")).Out, StringComparison.Ordinal);
+        Assert.Contains("already exists", (await scene.DoAsync("topic create payments --if-not-exists")).Out, StringComparison.Ordinal);
         Assert.Contains((await scene.DoAsync("topic list")).Rows, row => row.StartsWith($"{scene.Payments} 2 2 ", StringComparison.Ordinal));
         Assert.Equal(["NAME VALUE SOURCE", "cleanup.policy compact,delete topic", "retention.ms 604800000 (7 d) topic"], (await scene.DoAsync("topic config get payments")).Rows);
     }
@@ -56,7 +56,7 @@ public class TopicTests(LiveCluster live)
         await scene.DoAsync("topic config unset orders retention.ms --yes");
 
         Assert.Equal("604800000", (await scene.DoAsync("topic config get orders retention.ms -o json")).Items.Single().GetProperty("value").GetString());
-        (await scene.RunAsync("topic config get orders retention.mss")).Fails(ExitCode.NotFound, "The nearest is retention.ms");
+        (await scene.RunAsync("topic config get orders retention.mss")).Fails(ExitCode.NotFound, "Did you mean retention.ms");
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public class TopicTests(LiveCluster live)
 
         await scene.DoAsync("topic partitions orders --total 5 --yes");
 
-        (await scene.RunAsync("topic partitions orders --total 4 --yes")).Fails(ExitCode.Conflict, "It has 5.");
+        (await scene.RunAsync("topic partitions orders --total 4 --yes")).Fails(ExitCode.Conflict, "It already has 5.");
     }
 
     [Fact]

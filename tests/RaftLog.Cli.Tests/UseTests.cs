@@ -4,28 +4,32 @@ namespace RaftLog.Cli.Tests;
 public class UseTests(LiveCluster live)
 {
     [Theory]
-    [InlineData("topik list", "There is no command 'topik'. Did you mean topic?")]
-    [InlineData("topic", "It takes one of these commands: list, create")]
+    [InlineData("topik list", "Unknown command 'topik'. Did you mean topic?")]
+    [InlineData("topic", "Specify one of these commands: list, create")]
     [InlineData("topic create", "TOPIC is missing.")]
-    [InlineData("topic create a --partitons 3", "There is no option --partitons. Did you mean --partitions?")]
-    [InlineData("topic create a -p 0", "--partitions is '0', and must be a whole number, 1 or more.")]
-    [InlineData("topic create a -r 99999", "--replicas is '99999', and must be a whole number from 1 to 32767.")]
+    [InlineData("topic create a --partitons 3", "Unknown option --partitons. Did you mean --partitions?")]
+    [InlineData("topic create a -p 0", "--partitions is '0', but must be a whole number, 1 or more.")]
+    [InlineData("topic create a -r 99999", "--replicas is '99999', but must be a whole number from 1 to 32767.")]
     [InlineData("topic create a -p", "--partitions needs a value.")]
     [InlineData("topic create a -c retention.ms", "must be NAME=VALUE.")]
     [InlineData("topic create a -c a=1 -c a=2", "a is given twice.")]
-    [InlineData("topic list surplus", "'surplus' is one word too many.")]
+    [InlineData("topic list surplus", "Too many arguments. Usage: raftlog topic list [options]")]
     [InlineData("topic list -o xml", "must be one of table, wide, json, jsonl, yaml.")]
     [InlineData("topic list -o json -o yaml", "expects a single argument")]
-    [InlineData("topic list --timeout 5", "with its unit")]
-    [InlineData("topic list -b http://node1:9092", "bootstrap-servers (from --bootstrap-servers) must be like localhost:9092")]
+    [InlineData("topic list --timeout 5", "with a unit")]
+    [InlineData("topic list -b http://node1:9092", "bootstrap-servers (from --bootstrap-servers) must be a list of addresses such as localhost:9092")]
     [InlineData("topic list --sasl-mechanism gssapi", "must be one of SCRAM-SHA-512")]
     [InlineData("topic list --sasl-mechanism plain --sasl-user a", "add --tls")]
     [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
-    [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "There is no file")]
+    [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "File not found")]
     public async Task A_mistake_is_named_before_anything_connects(string line, string reason) =>
         Assert.Empty((await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, reason).Out);
 
     [Theory]
+    [InlineData("user add alice hunter2")]
+    [InlineData("user passwd alice -- hunter2")]
+    [InlineData("topic list --sasl-user alice hunter2")]
+    [InlineData("--sasl-user alice hunter2 topic list")]
     [InlineData("topic list --password hunter2")]
     [InlineData("topic create a --password=hunter2")]
     [InlineData("topic list --admin-url http://me:hunter2@localhost")]
@@ -48,10 +52,10 @@ public class UseTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.WrongUse, "no terminal to ask at", "--yes");
+        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.WrongUse, "stdin is not a terminal", "--yes");
         Assert.StartsWith($"Would delete topic {scene.Orders}", (await scene.DoAsync("topic delete orders --dry-run --yes")).Out, StringComparison.Ordinal);
         scene.Shell.IsTerminal = true;
-        (await scene.RunAsync("topic delete orders", "\n")).Fails(ExitCode.Failed, $"This will delete topic {scene.Orders}", $"Go on, at {live.LoginServers}? [y/N]");
+        (await scene.RunAsync("topic delete orders", "\n")).Fails(ExitCode.Failed, $"This will delete topic {scene.Orders}", $"Continue on {live.LoginServers}? [y/N]");
         Assert.Contains(scene.Orders, (await scene.DoAsync("topic list -q")).Lines);
 
         await scene.DoAsync("topic delete orders", "Y\r\n");
@@ -87,11 +91,11 @@ public class UseTests(LiveCluster live)
         shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
         shell.Write("secret.txt", LiveCluster.Password + "\r\n", System.Text.Encoding.Unicode);
 
-        var refused = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot log in at", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
+        var refused = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
         Assert.DoesNotContain("not-the-password", refused.Error, StringComparison.Ordinal);
         await shell.DoAsync("topic list --sasl-password-file secret.txt");
         shell.Variables.Remove("RAFTLOG_SASL_PASSWORD");
         shell.IsTerminal = true;
-        Assert.StartsWith("Password of admin: \n", (await shell.DoAsync("topic list", LiveCluster.Password)).Error, StringComparison.Ordinal);
+        Assert.StartsWith("Password for admin: \n", (await shell.DoAsync("topic list", LiveCluster.Password)).Error, StringComparison.Ordinal);
     }
 }

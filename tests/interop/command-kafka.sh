@@ -83,7 +83,7 @@ groups() {
 
 transactions() {
   soon gives '[.items[] | .transactionalId, .state] | unique' '["Ongoing","checkout"]' txn list --topic payments &&
-    expect 'holds? back payments/0 from offset 0 on' eval 'raftlog consume payments --until end 2>&1' &&
+    expect 'blocks? read_committed consumers of payments/0 at offset 0' eval 'raftlog consume payments --until end 2>&1' &&
     raftlog txn abort checkout --yes &&
     soon gives '.items' '[]' txn list --topic payments &&
     gives .item.transactionalId '"checkout"' txn describe checkout
@@ -135,5 +135,5 @@ check "acl" permissions
 check "quota" quotas
 check "bench, which leaves no topic" benchmarks
 check "debug, whose bundle lacks only the admin endpoint" debugging
-check "explain says that it needs RaftLog" refuses 3 "Apache Kafka has not" explain slow
+check "explain says that it needs RaftLog" refuses 3 "Apache Kafka does not" explain slow
 finish

@@ -5,7 +5,7 @@ internal sealed record VerbTraits
 {
     private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScene.Traits)
     {
-        ["dev"] = new() { IsLocal = true, RunsUntilItSays = "Ctrl-C stops it.", More = Samples.FreePorts },
+        ["dev"] = new() { IsLocal = true, RunsUntilItSays = "Press Ctrl-C to stop.", More = Samples.FreePorts },
         ["broker run"] = new() { IsLocal = true, HasFormats = false, RunsUntilItSays = "RaftLog is ready", Prepare = Samples.BrokerYamlAsync },
         ["broker config check"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },
         ["broker config show"] = new() { IsLocal = true, Prepare = Samples.BrokerYamlAsync },

@@ -39,27 +39,27 @@ public class AccessTests(LiveCluster live)
 
     [Fact]
     public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() => Assert.Contains(
-        "The * in eu* is no wildcard", (await new Scene(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
+        "The * in eu* is not a wildcard", (await new Scene(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("acl add --topic t --producer", "--user is missing")]
-    [InlineData("acl add --user u --topic t", "--producer, --consumer or an --operation")]
+    [InlineData("acl add --user u --topic t", "--producer, --consumer or --operation")]
     [InlineData("acl add --user u --topic t --consumer", "needs a --group")]
-    [InlineData("acl add --user u --topic t --group g --producer", "No operation is named for the group")]
-    [InlineData("acl add --user u --group g --operation write", "A group has no operation write")]
+    [InlineData("acl add --user u --topic t --group g --producer", "No operation is specified for the group")]
+    [InlineData("acl add --user u --group g --operation write", "Operation write does not apply to a group")]
     [InlineData("acl add --user u --topic t --operation raed", "one of all, read")]
     [InlineData("acl add --user u --topic t --producer --host 10.0.0.0/8", "an IP address")]
     [InlineData("acl add --user u --cluster --prefixed --operation alter", "--prefixed needs")]
-    [InlineData("acl add --user u --topic eu.* --deny --operation all", "The * in eu.* is no wildcard")]
-    [InlineData("acl add --user u --consumer --topic eu. --group * --prefixed", "by a command of their own")]
-    [InlineData("acl remove --yes", "It takes a --user")]
-    [InlineData("quota set producer_byte_rate=1", "It takes one of --user")]
+    [InlineData("acl add --user u --topic eu.* --deny --operation all", "The * in eu.* is not a wildcard")]
+    [InlineData("acl add --user u --consumer --topic eu. --group * --prefixed", "in a separate command")]
+    [InlineData("acl remove --yes", "Specify --user")]
+    [InlineData("quota set producer_byte_rate=1", "Specify one of --user")]
     [InlineData("quota set --user u producer_byte_rate=fast", "bytes per second")]
     [InlineData("quota set --user u request_percentage=NaN", "a number above 0")]
     [InlineData("quota set --user u speed=1", "producer_byte_rate")]
-    [InlineData("quota set --user u connection_creation_rate=1", "a quota of IP addresses")]
-    [InlineData("quota set --user u --default-user request_percentage=1", "does not go with")]
-    [InlineData("quota unset --user u --default-ip", "goes with neither")]
+    [InlineData("quota set --user u connection_creation_rate=1", "applies only to IP addresses")]
+    [InlineData("quota set --user u --default-user request_percentage=1", "cannot be combined with --default-user")]
+    [InlineData("quota unset --user u --default-ip", "cannot be combined with a user")]
     public async Task Words_that_make_no_sense_are_refused_before_a_broker_is_asked(string line, string why) =>
         (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, why);
 
@@ -83,9 +83,9 @@ public class AccessTests(LiveCluster live)
     }
 
     [Theory]
-    [InlineData("", false, "It is empty.")]
+    [InlineData("", false, "The password is empty.")]
     [InlineData("s\0e\0\n", false, "control characters")]
-    [InlineData("one\ntwo\n", true, "differ")]
+    [InlineData("one\ntwo\n", true, "do not match")]
     public async Task No_user_is_made_with_a_password_that_nobody_meant(string input, bool isTerminal, string why)
     {
         var scene = new Scene(live);

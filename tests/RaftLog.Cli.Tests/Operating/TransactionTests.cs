@@ -39,7 +39,7 @@ public class TransactionTests(LiveCluster live)
 
         var refusals = await Task.WhenAll(scene.RunAsync("topic copy orders payments"), scene.RunAsync("topic copy orders payments --dry-run"));
 
-        Assert.All(refusals, refusal => refusal.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("back orders/0 from offset 2 on."), scene.Own("raftlog txn list --topic orders")));
+        Assert.All(refusals, refusal => refusal.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("consumers of orders/0 at offset 2."), scene.Own("raftlog txn list --topic orders")));
         Assert.Empty((await scene.DoAsync("consume payments --until end")).Out);
         Assert.StartsWith("Wrote 6 records", (await scene.DoAsync("topic copy orders payments --until @2")).Out, StringComparison.Ordinal);
         Assert.StartsWith("Wrote 0 records", (await scene.DoAsync("topic copy orders payments --from end")).Out, StringComparison.Ordinal);
@@ -57,7 +57,7 @@ public class TransactionTests(LiveCluster live)
         var committed = await scene.DoAsync("consume orders --until end");
 
         Assert.Equal(6, committed.Lines.Length);
-        Assert.Contains(scene.Own("An open transaction holds back orders/0 from offset 2 on. See: raftlog txn list --topic orders"), committed.Error, StringComparison.Ordinal);
+        Assert.Contains(scene.Own("An open transaction blocks read_committed consumers of orders/0 at offset 2. See: raftlog txn list --topic orders"), committed.Error, StringComparison.Ordinal);
         foreach (var words in new[] { "-p 1", "-n 1", "--isolation read-uncommitted" }) Assert.Empty((await scene.DoAsync($"consume orders --until end {words}")).Error);
     }
 
