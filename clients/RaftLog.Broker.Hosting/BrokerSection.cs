@@ -16,7 +16,7 @@ internal static class BrokerSection
 
         // Otherwise a misspelled section name would start an empty broker in a different folder.
         if (!section.Exists()) faults.Add($"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one.");
-        if (section.Value is not null) faults.Add($"{section.Path}: a plain value has no meaning here. Write the keys of broker.yaml below it.");
+        if (section.Value is not null) faults.Add($"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it.");
         if (section.GetSection("Logging").Exists()) faults.Add($"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging.");
         return faults.Count == 0 ? configuration.Options : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), faults);
     }

@@ -28,7 +28,7 @@ public sealed class RaftLogBroker : IAsyncDisposable
         set => _server = value;
     }
 
-    private BrokerServer Started => _server ?? throw new InvalidOperationException("The broker has not started yet. It does so before the application's other services.");
+    private BrokerServer Started => _server ?? throw new InvalidOperationException("The broker has not started yet. It starts before the application's other services.");
 
     /// <summary>Stops the broker if the application is disposed without being stopped.</summary>
     ValueTask IAsyncDisposable.DisposeAsync() => _server?.DisposeAsync() ?? ValueTask.CompletedTask;

@@ -33,7 +33,7 @@ public static class RaftLogBrokerServiceCollectionExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         if (services.Any(static s => s.ServiceType == typeof(RaftLogBroker)))
-            throw new InvalidOperationException("AddRaftLogBroker was called before: an application hosts one broker.");
+            throw new InvalidOperationException("AddRaftLogBroker was already called: an application can host only one broker.");
         services.AddSingleton(static _ => new RaftLogBroker());
 
         // Services start in order and stop in reverse. Insert first, because services that use the broker may already be registered.

@@ -78,8 +78,8 @@ public sealed record HandlerOptions<TKey, TValue>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
-        if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("GroupId is empty: name the group that keeps the offsets.", nameof(GroupId));
-        if (Topics.Count == 0) throw new ArgumentException("Topics is empty: name what to read.", nameof(Topics));
+        if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("GroupId is empty: set it to the consumer group's id.", nameof(GroupId));
+        if (Topics.Count == 0) throw new ArgumentException("Topics is empty: list the topics to consume.", nameof(Topics));
         ArgumentNullException.ThrowIfNull(Processing);
         Processing.Check();
         ArgumentOutOfRangeException.ThrowIfLessThan(AttemptsMax, 1);
@@ -89,7 +89,7 @@ public sealed record HandlerOptions<TKey, TValue>
         RaftLogClientOptions.CheckPositive(StuckAfter, nameof(StuckAfter));
         if (DeadLetterTopic is { Length: 0 }) throw new ArgumentException("DeadLetterTopic is empty: name a topic, or leave it null.", nameof(DeadLetterTopic));
         if (DeadLetterTopic is not null && Topics.Contains(DeadLetterTopic))
-            throw new ArgumentException($"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a record that fails would come back for ever.", nameof(DeadLetterTopic));
+            throw new ArgumentException($"DeadLetterTopic is {DeadLetterTopic}, which is one of Topics: a failing record would be redelivered forever.", nameof(DeadLetterTopic));
         if (RetryRules is null) throw new ArgumentException("RetryRules is null. Use an empty list for no rules.", nameof(RetryRules));
         RetryRule.Check(RetryRules, hasDeadLetterTopic: DeadLetterTopic is not null);
     }

@@ -122,7 +122,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
 
         // JSON null and {} are indistinguishable here, although null may mean "no TLS" and {} "default TLS".
-        _faults.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} has no meaning here. Write {part.Path}:{remedy}.");
+        _faults.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}.");
         return false;
     }
 
@@ -151,7 +151,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             return servers.Contains(null) ? null : string.Join(',', servers);
         }
 
-        _faults.Add($"{key.Path}: must be either a text or a list of texts. Write node1:9092,node2:9092.");
+        _faults.Add($"{key.Path}: must be a string or a list of strings. Write node1:9092,node2:9092.");
         return null;
     }
 
@@ -181,7 +181,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             if (Is(child, nameof(SaslOptions.Extensions)))
             {
-                ReadPairs(child, options.Extensions, "name, with the value that the broker is told");
+                ReadPairs(child, options.Extensions, "name, with the value to send to the broker");
             }
             else if (Is(child, nameof(SaslOptions.Oidc)))
             {
@@ -244,7 +244,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     /// <summary>Returns a key's required value. If there is none, records an error and returns null.</summary>
     private string? ValueOf(IConfigurationSection key)
     {
-        if (key.GetChildren().Any()) _faults.Add($"{key.Path}: takes one value, and has a list or keys.");
+        if (key.GetChildren().Any()) _faults.Add($"{key.Path}: expected a single value, found a list or a section.");
         else if (string.IsNullOrEmpty(key.Value)) _faults.Add($"{key.Path}: has no value. Write one, or leave the key out.");
         else return key.Value;
         return null;
@@ -252,7 +252,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     /// <summary>Suggests the closest valid key, or lists all valid keys.</summary>
     private static string Advise(string written, string[] keys) =>
-        Spelling.Closest(written, keys) is { } meant ? $"Did you mean {meant}?" : $"There are {string.Join(", ", keys)}.";
+        Spelling.Closest(written, keys) is { } meant ? $"Did you mean {meant}?" : $"Valid keys: {string.Join(", ", keys)}.";
 
     private static bool Is(IConfigurationSection child, string key) => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
 
@@ -260,7 +260,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         // A bare number would parse as days, and the culture-sensitive format also reads the 24 in 24:00:00 as days.
         TimeSpan.TryParseExact(text, "c", CultureInfo.InvariantCulture, out var value) && text.Contains(':')
             ? value
-            : throw new FormatException($"'{text}' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
+            : throw new FormatException($"'{text}' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.");
 
     private static TimeSpan DurationOrInfinite(string text) =>
         text.Equals("Infinite", StringComparison.OrdinalIgnoreCase) ? Timeout.InfiniteTimeSpan : Duration(text);
@@ -270,7 +270,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : throw new FormatException("is not an absolute URL. Write https://host/path.");
 
     private static long Whole(string text) =>
-        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is no whole number.");
+        long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is not an integer.");
 
     private static bool YesOrNo(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
 
@@ -279,5 +279,5 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         // Enum.Parse alone would also accept numbers and lists.
         Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)
             ? Enum.Parse<T>(text, ignoreCase: true)
-            : throw new FormatException($"'{text}' is no {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");
+            : throw new FormatException($"'{text}' is not a valid {what}. Write one of {string.Join(", ", Enum.GetNames<T>())}.");
 }

@@ -12,5 +12,5 @@ internal static class Disposal
     }
 
     /// <summary>The message mentions the client, because disposing a client also disposes its producers and consumers.</summary>
-    internal static ObjectDisposedException Of(Type type) => new(type.FullName, "It was disposed, or the RaftLogClient that made it.");
+    internal static ObjectDisposedException Of(Type type) => new(type.FullName, "This object, or the RaftLogClient that created it, was disposed.");
 }

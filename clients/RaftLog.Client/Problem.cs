@@ -23,7 +23,7 @@ internal sealed record Problem(ErrorCode Code, string? Where = null, string? Det
         if (earlier.IsRetriable == later.IsRetriable) return earlier;
         var (passing, lasting) = later.IsRetriable ? (later, earlier) : (earlier, later);
         var remedy = lasting.Remedy ?? ErrorRemedies.For(lasting.Code);
-        return passing with { Detail = $"{passing.Sentence} And at {lasting.Where}: {lasting.Sentence} {remedy}" };
+        return passing with { Detail = $"{passing.Sentence} Also failed at {lasting.Where}: {lasting.Sentence} {remedy}" };
     }
 
     /// <summary>Selects the error to report when all partitions must succeed. A non-retriable error takes precedence.</summary>

@@ -79,7 +79,7 @@ public sealed record RaftLogClientOptions
         if (Sasl is { NeedsTls: true } && Tls is not { Enabled: true })
         {
             throw new ArgumentException(
-                $"Sasl.Mechanism is {Sasl.Mechanism}, which shows its secret to all on the way: set Tls, or Sasl.AllowUnencryptedSecrets if that does no harm.",
+                $"Sasl.Mechanism is {Sasl.Mechanism}, which sends credentials in plaintext: set Tls, or set Sasl.AllowUnencryptedSecrets on a trusted network.",
                 nameof(Tls));
         }
 

@@ -98,7 +98,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
-        if (_server is not null) throw new InvalidOperationException("The broker runs already.");
+        if (_server is not null) throw new InvalidOperationException("The broker is already running.");
         _port?.BrokerStarts();
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
         _server = await BrokerServer.StartAsync(_options, Dependencies(), cancellationToken).ConfigureAwait(false);

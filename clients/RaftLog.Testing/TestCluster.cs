@@ -40,7 +40,7 @@ public sealed class TestCluster : IAsyncDisposable
     /// <exception cref="ArgumentOutOfRangeException">The broker does not exist.</exception>
     public EmbeddedBroker this[int node] => node >= 1 && node <= _brokers.Length
         ? _brokers[node - 1]
-        : throw new ArgumentOutOfRangeException(nameof(node), node, $"Brokers have the numbers 1 to {_brokers.Length}.");
+        : throw new ArgumentOutOfRangeException(nameof(node), node, $"Broker ids range from 1 to {_brokers.Length}.");
 
     /// <summary>Starts a cluster; completes once clients can use it and its topics.</summary>
     /// <param name="nodes">The number of brokers.</param>

@@ -183,7 +183,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     {
         var (partition, offset) = (record.Partition.Id.Name, record.Source.Offset);
         if (record.IsDeadLetter || DeadLetters is null)
-            throw new InvalidOperationException($"{partition} waits at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} is refused: {reason.Message}", reason);
+            throw new InvalidOperationException($"{partition} is stalled at offset {offset}, whose {(record.IsDeadLetter ? "dead letter" : "output")} was rejected: {reason.Message}", reason);
         _backlog.Put(new HandledRecord(record.Partition, record.Source, [DeadLetters.Of(record.Source, reason, attempts: 1)], IsDeadLetter: true));
         HandlerLog.BecomesDeadLetter(log, reason, status.Handler, partition, offset, DeadLetters.Topic);
     }

@@ -30,7 +30,7 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
         if (ProducerTelemetry.IsTraced) options = TraceContext.AddTo(options, span: null);
         lock (_gate)
         {
-            if (_isClosed) throw new InvalidOperationException("The handler's call has ended, and takes no more output. Await all that adds to it.");
+            if (_isClosed) throw new InvalidOperationException("Output cannot be added after the handler has returned. Await every task that adds output.");
             _records.Add(new OutputRecord(topic, record.Key.ToArray(), record.Value.ToArray(), options));
         }
     }

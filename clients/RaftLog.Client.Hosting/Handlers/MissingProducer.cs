@@ -19,7 +19,7 @@ internal static class MissingProducer
             var cluster = parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
             if (known.IsKeyedService(type, cluster)) continue;
             var types = string.Join(", ", type.GenericTypeArguments.Select(static t => t.Name));
-            return $"{handler.Name} asks for a Producer<{types}>, and there is none. Call AddRaftLog({(cluster is null ? "" : $"\"{cluster}\", ")}…).AddProducer<{types}>().";
+            return $"{handler.Name} requires a Producer<{types}>, but none is registered. Call AddRaftLog({(cluster is null ? "" : $"\"{cluster}\", ")}…).AddProducer<{types}>().";
         }
 
         return null;

@@ -96,7 +96,7 @@ internal sealed class RecordWorker<TKey, TValue>
                     }
 
                     Status.Waits(partition, record.Offset, givesUp
-                        ? $"cannot be deserialized, like all before it. Check the handler's types and deserializers. {failure.Reason.Message}"
+                        ? $"cannot be deserialized, like every record before it. Check the handler's types and deserializers. {failure.Reason.Message}"
                         : $"failed {attempt} times: {failure.Reason.Message}");
                 }
 

@@ -55,21 +55,21 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
         foreach (var ((partition, offset), reason) in _waiting)
         {
             var others = _waiting.Count > 1 ? $" (and {_waiting.Count - 1} others)" : "";
-            return $"{handler}: {partition} waits at offset {offset}{others}, which {reason}";
+            return $"{handler}: {partition} is stalled at offset {offset}{others}, which {reason}";
         }
 
-        if (_uncommitted is { } failure) return $"{handler}: nothing can be committed. {failure}";
+        if (_uncommitted is { } failure) return $"{handler}: commits are failing. {failure}";
 
         // Ignore an old failure: if it had persisted, the client would have reported it again by now.
         var options = client.Options;
         return _silence is { } silence && options.TimeProvider.GetElapsedTime(silence.Since) < (options.CallTimeout + options.RetryBackoffMax) * 2
-            ? $"{handler}: no records come. {silence.Reason}"
+            ? $"{handler}: consuming failed. {silence.Reason}"
             : null;
     }
 
     /// <summary>Names the topics that do not exist; null when there are none.</summary>
     internal string? DescribeMissing() =>
-        _missing.IsEmpty ? null : $"{handler}: there is no topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
+        _missing.IsEmpty ? null : $"{handler}: missing topic {string.Join(", ", _missing.Keys.Order(StringComparer.Ordinal))}";
 
     /// <summary>Names the records that the handler has been working on for too long, the oldest first; null when there are none.</summary>
     internal string? DescribeSlow()

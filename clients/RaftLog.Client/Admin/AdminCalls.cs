@@ -100,7 +100,7 @@ internal sealed class AdminCalls(RaftLogClient client)
                 if (!client.Metadata.View.Brokers.TryGetValue(broker, out var address))
                 {
                     // A broker that has just joined takes a moment to appear in other brokers' metadata.
-                    problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no broker {broker} that runs.");
+                    problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no running broker {broker}.");
                     if (retryDeadline.Elapsed > client.Calls.LookTimeout) throw retryDeadline.Failure(problem);
                 }
                 else

@@ -50,7 +50,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
     internal async Task<List<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct)
     {
         var response = await calls.ReadBrokerAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            $"Asking broker {broker} what it serves", broker, OfferedVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
+            $"Listing the API versions of broker {broker}", broker, OfferedVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
         return
         [
             .. response.ApiKeys.OrderBy(static a => a.ApiKey).Select(static a => new ApiDescription

@@ -70,7 +70,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
                 var refused = response.Members.Find(m => m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayBeDone));
                 var code = refused?.ErrorCode ?? response.ErrorCode;
                 var detail = refused is null ? null : $"Member {refused.GroupInstanceId ?? refused.MemberId}: {code.DefaultMessage()}";
-                return AdminCalls.ProblemOf(code, detail, code == ErrorCode.UnknownMemberId ? "Describe the group to see who is in it." : null);
+                return AdminCalls.ProblemOf(code, detail, code == ErrorCode.UnknownMemberId ? "Describe the group to list its members." : null);
             },
             ct);
 

@@ -143,7 +143,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, RetryDeadline retryDeadline)
     {
         if (refusal is null || partitions is not { } asked || asked == topic?.Partitions.Length) return;
-        if (topic is null) throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} An attempt of this call whose answer was lost may have done that." });
+        if (topic is null) throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} An earlier attempt of this call may have succeeded; its response was lost." });
         throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
     }
 

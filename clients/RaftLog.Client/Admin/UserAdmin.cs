@@ -46,7 +46,7 @@ internal sealed class UserAdmin(AdminCalls calls)
     {
         SaslMechanism.ScramSha256 => Sha256,
         SaslMechanism.ScramSha512 => Sha512,
-        _ => throw new ArgumentOutOfRangeException(nameof(mechanism), mechanism, "A cluster keeps passwords for ScramSha256 and ScramSha512 only."),
+        _ => throw new ArgumentOutOfRangeException(nameof(mechanism), mechanism, "A cluster stores credentials for ScramSha256 and ScramSha512 only."),
     };
 
     private Task AlterAsync(string what, AlterUserScramCredentialsRequest request, CancellationToken ct) =>

@@ -25,7 +25,7 @@ internal sealed partial class BrokerConnection
     {
         try
         {
-            new Thread(static connection => ((BrokerConnection)connection!).Receive()) { IsBackground = true, Name = "RaftLog answers" }.UnsafeStart(this);
+            new Thread(static connection => ((BrokerConnection)connection!).Receive()) { IsBackground = true, Name = "RaftLog reader" }.UnsafeStart(this);
         }
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
@@ -82,7 +82,7 @@ internal sealed partial class BrokerConnection
         }
 
         frame.Release();
-        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), "It sent an answer that nobody asked for.");
+        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), "The broker sent a response with an unexpected correlation id.");
         call?.Fail(problem, mayHaveArrived: true);
         throw new IOException(problem.Detail);
     }

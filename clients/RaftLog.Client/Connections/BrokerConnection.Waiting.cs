@@ -6,7 +6,7 @@ namespace RaftLog.Client.Connections;
 internal sealed partial class BrokerConnection
 {
     /// <summary>The start of the error message for a broker that does not respond to a connection's first request.</summary>
-    internal const string SilentOpening = "It accepted the connection, and did not answer on it";
+    internal const string SilentOpening = "The broker accepted the connection but did not respond";
 
     private readonly ITimer _clock;
     private long _looksAt = long.MaxValue;
@@ -67,8 +67,8 @@ internal sealed partial class BrokerConnection
     private Problem Silent(PendingCall call, bool isLate) => (isLate, IsOpening: _versions is null) switch
     {
         (true, true) => new(ErrorCode.NetworkException, _address.ToString(), $"{SilentOpening} within {call.Timeout.TotalSeconds} s."),
-        (true, false) => new(ErrorCode.RequestTimedOut, _address.ToString(), $"It did not answer {call.Api} within {call.Timeout.TotalSeconds} s."),
-        _ => new(ErrorCode.NetworkException, _address.ToString(), $"It did not answer {call.Api}, and another broker leads."),
+        (true, false) => new(ErrorCode.RequestTimedOut, _address.ToString(), $"The broker did not respond to {call.Api} within {call.Timeout.TotalSeconds} s."),
+        _ => new(ErrorCode.NetworkException, _address.ToString(), $"The broker did not respond to {call.Api}, and the leader has changed."),
     };
 
     private long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Time.TimestampFrequency);

@@ -125,7 +125,7 @@ internal sealed partial class BrokerConnection : IDisposable
         where TResponse : class, IWireMessage
     {
         if (ResponseDecoder.TryDecode(frame.Memory, api, version, out _, out var body) == DecodeStatus.Done) return (TResponse)body!; // decoded
-        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), $"It answers {api} with something else.");
+        var problem = new Problem(ErrorCode.NetworkException, _address.ToString(), $"The broker sent a malformed {api} response.");
         Close(problem);
         throw new CallFailedException(problem, mayHaveArrived: true);
     }
@@ -304,10 +304,10 @@ internal sealed partial class BrokerConnection : IDisposable
         var guess = "";
         var isCut = cause is EndOfStreamException or IOException { InnerException: SocketException };
         if (_versions is null && _services.Options.Tls is { Enabled: true } tls) guess = $" {tls.AdviceOnClose()}";
-        else if (_versions is null && isCut) guess = " Its port may speak TLS: then set Tls in the client's options.";
+        else if (_versions is null && isCut) guess = " If the listener uses TLS, set Tls in the client's options.";
         else if (!_isProven && isCut && _services.Options.Sasl is null)
-            guess = " Its port may ask for a login: then set Sasl in the client's options.";
-        var detail = $"The connection broke: {cause.Message}{guess}";
+            guess = " If the listener requires SASL authentication, set Sasl in the client's options.";
+        var detail = $"The connection was lost: {cause.Message}{guess}";
         return new Problem(ErrorCode.NetworkException, _address.ToString(), detail, cause, (cause as NoBrokerException)?.Remedy);
     }
 

@@ -32,7 +32,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
     {
         lock (_gate)
         {
-            if (!_accepted.Contains(address)) return "It did not accept the connection";
+            if (!_accepted.Contains(address)) return "The broker did not accept the connection";
         }
 
         return services.Tokens is { IsWaiting: true } tokens ? tokens.Silence : BrokerConnection.SilentOpening;

@@ -42,8 +42,8 @@ internal static class Dialler
             var detail = e switch
             {
                 _ when limit.IsCancellationRequested =>
-                    $"It {(isAccepted ? "accepted the connection, and did not answer the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
-                IOException => $"It closed the connection during the TLS handshake: its port may speak no TLS. {options.Tls?.AdviceOnClose()}",
+                    $"The broker {(isAccepted ? "accepted the connection but did not complete the TLS handshake" : "did not accept the connection")} within {options.ConnectTimeout.TotalSeconds} s.",
+                IOException => $"The broker closed the connection during the TLS handshake: the listener may not use TLS. {options.Tls?.AdviceOnClose()}",
 
                 // Recreate the message without the raw socket address, such as [::ffff:127.0.0.1].
                 SocketException refusal => $"{new SocketException((int)refusal.SocketErrorCode).Message.TrimEnd('.')}.",
@@ -99,7 +99,7 @@ internal static class Dialler
         {
             var (detail, remedy) = refusal ?? (
                 $"The TLS handshake failed: {(e.InnerException ?? e).Message.TrimEnd('.')}.",
-                $"If this port speaks no TLS, use another one{(options.Sasl is null ? ", or leave Tls out of the client's options" : "")}.");
+                $"If this listener does not use TLS, use another listener{(options.Sasl is null ? ", or leave Tls out of the client's options" : "")}.");
             throw Final(detail, remedy, e);
         }
 

@@ -43,8 +43,8 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
         // A TLS record with an alert or a handshake, of any version since 1.0.
         var isTls = (length >> 8) is 0x150300 or 0x150301 or 0x150302 or 0x150303 or 0x160301 or 0x160303;
         return isTls
-            ? new NoBrokerException("the port speaks TLS.", "Set Tls in the client's options.")
-            : new NoBrokerException($"the answer begins with a length of {length}, so this is no Kafka broker.");
+            ? new NoBrokerException("the listener uses TLS.", "Set Tls in the client's options.")
+            : new NoBrokerException($"the response has an invalid length of {length}, so this is not a Kafka broker.");
     }
 
     private void Fill()

@@ -87,7 +87,7 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
             {
                 var hasSuccessor = watch.HasSuccessor();
                 if (!hasSuccessor && retryDeadline is not { HasTime: false }) continue;
-                var detail = $"{connections.DescribeOpening(leader)}{(hasSuccessor ? ", and another broker leads" : "")}.";
+                var detail = $"{connections.DescribeOpening(leader)}{(hasSuccessor ? ", and the leader has changed" : "")}.";
                 var problem = new Problem(ErrorCode.NetworkException, leader.ToString(), detail, e);
                 throw new CallFailedException(problem, mayHaveArrived: false);
             }

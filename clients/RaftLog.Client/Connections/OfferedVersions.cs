@@ -27,13 +27,13 @@ internal sealed class OfferedVersions
         version = -1;
         if (!_offered.TryGetValue(api, out var offered))
         {
-            problem = $"The broker does not serve {api}.";
+            problem = $"The broker does not support {api}.";
             return false;
         }
 
         version = Math.Min(Math.Min(known.Highest, versionMax), offered.Highest);
         if (known.Contains(version) && offered.Contains(version)) return true;
-        problem = $"The broker serves {api} {offered}, and this client speaks {known}.";
+        problem = $"The broker supports {api} {offered}, but this client supports {known}.";
         return false;
     }
 

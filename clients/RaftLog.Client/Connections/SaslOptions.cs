@@ -38,7 +38,7 @@ public sealed record SaslOptions
     /// <exception cref="ArgumentException">An option is missing or invalid.</exception>
     internal void Check()
     {
-        if (!Enum.IsDefined(Mechanism)) throw new ArgumentOutOfRangeException(nameof(Mechanism), Mechanism, "There is no such mechanism.");
+        if (!Enum.IsDefined(Mechanism)) throw new ArgumentOutOfRangeException(nameof(Mechanism), Mechanism, "Unknown SASL mechanism.");
         if (Mechanism == SaslMechanism.OAuthBearer)
         {
             if ((TokenProvider is null) == (Oidc is null))
@@ -48,7 +48,7 @@ public sealed record SaslOptions
             foreach (var (name, value) in Extensions)
             {
                 var isSound = name.Length > 0 && name != "auth" && name.All(char.IsAsciiLetter) && !value.Any(char.IsControl);
-                if (!isSound) throw new ArgumentException($"Sasl.Extensions: '{name}' must have letters only, not be 'auth', and its value have no control characters.", nameof(Extensions));
+                if (!isSound) throw new ArgumentException($"Sasl.Extensions: '{name}' is invalid. A name must contain only letters and must not be 'auth'; a value must not contain control characters.", nameof(Extensions));
             }
 
             return;

@@ -100,13 +100,13 @@ public sealed record TlsOptions
         if (KeyPem is not null && CertificatePem is null)
             throw new ArgumentException("Tls.KeyPem is set, and Tls.CertificatePem is not: set both.", nameof(KeyPem));
         if (KeyFile is not null && CertificateFile is null) throw new ArgumentException("Tls.KeyFile is set, and Tls.CertificateFile is not: set both.", nameof(KeyFile));
-        if (ServerName is { Length: 0 }) throw new ArgumentException("Tls.ServerName is empty: leave it null to expect the host's own name.", nameof(ServerName));
+        if (ServerName is { Length: 0 }) throw new ArgumentException("Tls.ServerName is empty: leave it null to verify the broker's hostname.", nameof(ServerName));
     }
 
     /// <summary>Explains a connection that the broker has closed without a TLS alert.</summary>
     internal string AdviceOnClose() => (CertificateFile ?? CertificatePem ?? Certificate ?? CertificateStore ?? (object?)CertificateProvider) is null
-        ? "It may ask for a certificate: then set Tls.CertificateFile in the client's options."
-        : "It may have rejected the client certificate; the broker's log has the reason.";
+        ? "If the broker requires a client certificate, set Tls.CertificateFile in the client's options."
+        : "The broker may have rejected the client certificate; its log has the reason.";
 
     /// <returns>True if one source is set.</returns>
     private static bool CheckAtMostOne(string what, params (string Option, object? Value)[] sources)

@@ -8,12 +8,12 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
 {
-    private const string GoOn = "Dispose the transaction and read on: the records come again, here or elsewhere.";
+    private const string GoOn = "Dispose the transaction and keep consuming: the records will be redelivered to this consumer or another.";
 
-    internal static readonly Problem Gone = new(ErrorCode.UnknownMemberId, Detail: "The consumer no longer has the partition.", Remedy: GoOn);
+    internal static readonly Problem Gone = new(ErrorCode.UnknownMemberId, Detail: "The consumer no longer owns the partition.", Remedy: GoOn);
 
     private static readonly Problem OutOfTurn = new(
-        ErrorCode.TransactionAbortable, Detail: "Records before the batch are not committed, or the consumer was moved.", Remedy: GoOn);
+        ErrorCode.TransactionAbortable, Detail: "Records before the batch are not committed, or a seek changed the consumer's position.", Remedy: GoOn);
 
     private readonly Lock _gate = new();
     private TransactionWork? _holder;
@@ -51,7 +51,7 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
             if (batch.Start < ClaimedEnd)
             {
                 throw new InvalidOperationException(
-                    $"The records of {Partition.Id.Name} before offset {ClaimedEnd} are done or in this transaction already. Send the offsets of each batch once, before asking for the next.");
+                    $"The records of {Partition.Id.Name} before offset {ClaimedEnd} are already committed or in this transaction. Send the offsets of each batch once, before asking for the next.");
             }
 
             (_holder, _claimed) = (transaction, batch);

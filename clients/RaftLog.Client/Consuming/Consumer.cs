@@ -162,7 +162,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// </summary>
     public void Acknowledge(in ConsumedRecord<TKey, TValue> record)
     {
-        if (!_isExplicit) throw new InvalidOperationException("Asking for the next record acknowledges the last one. To do it yourself, set AckMode to Explicit.");
+        if (!_isExplicit) throw new InvalidOperationException("Acknowledge is not available in this AckMode. To acknowledge records yourself, set AckMode to Explicit.");
         _hasAcknowledged = true;
         OwnerOf(record)?.Acknowledge(record.Offset);
     }

@@ -98,7 +98,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         if (_offsets.IsTransactional && !inBatches)
             throw new InvalidOperationException("This consumer's offsets are committed by transactions, which take them from batches. Call ReadBatchesAsync.");
         if (Interlocked.CompareExchange(ref _readers, 1, 0) != 0)
-            throw new InvalidOperationException("This consumer is being read from already. Make another one of the same group: they share the partitions.");
+            throw new InvalidOperationException("This consumer is already being read. To read in parallel, create another consumer in the same group.");
         foreach (var partition in _owned.Values)
         {
             // Keep the current Passage, because an in-flight transaction commit may refer to it.

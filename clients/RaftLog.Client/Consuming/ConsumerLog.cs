@@ -7,40 +7,40 @@ internal static partial class ConsumerLog
 {
     internal static ILogger Of(RaftLogClient client) => client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Consumer");
 
-    [LoggerMessage(100, LogLevel.Information, "Group {Group}: this consumer now reads {Partitions}")]
+    [LoggerMessage(100, LogLevel.Information, "Group {Group}: assigned partitions {Partitions}")]
     internal static partial void Assigned(ILogger logger, string group, string partitions);
 
-    [LoggerMessage(101, LogLevel.Information, "Group {Group}: this consumer gave up {Partitions}")]
+    [LoggerMessage(101, LogLevel.Information, "Group {Group}: revoked partitions {Partitions}")]
     internal static partial void Revoked(ILogger logger, string group, string partitions);
 
-    [LoggerMessage(102, LogLevel.Warning, "Group {Group}: others have got {Partitions}, because the group did not hear from this consumer in time. Records that it did not commit come again there")]
+    [LoggerMessage(102, LogLevel.Warning, "Group {Group}: lost partitions {Partitions}, because this consumer timed out or was fenced. Uncommitted records will be redelivered to their new owners")]
     internal static partial void Lost(ILogger logger, string group, string partitions);
 
-    [LoggerMessage(103, LogLevel.Warning, "Group {Group}: this consumer leaves until the program asks for records again, which it has not done for {Silence}. Raise ProcessingTimeMax if it needs longer for one")]
+    [LoggerMessage(103, LogLevel.Warning, "Group {Group}: poll timeout expired: the application has not requested records for {Silence}. The consumer leaves the group until it does. Raise ProcessingTimeMax if processing takes this long")]
     internal static partial void LeavesBecauseSilent(ILogger logger, string group, TimeSpan silence);
 
-    [LoggerMessage(104, LogLevel.Warning, "Group {Group}: the coordinator cannot be reached, and this consumer reads on meanwhile. {Reason}")]
+    [LoggerMessage(104, LogLevel.Warning, "Group {Group}: the coordinator is unreachable; the consumer keeps fetching and retries. {Reason}")]
     internal static partial void CoordinatorUnreachable(ILogger logger, string group, string reason);
 
-    [LoggerMessage(105, LogLevel.Information, "Group {Group}: offsets of {Partitions} came too late and are dropped: this consumer has them no more, and some records come again elsewhere ({Reason})")]
+    [LoggerMessage(105, LogLevel.Information, "Group {Group}: offset commit for {Partitions} was dropped, because this consumer no longer owns them. Some records may be redelivered ({Reason})")]
     internal static partial void CommitTooLate(ILogger logger, string group, string partitions, ErrorCode reason);
 
-    [LoggerMessage(106, LogLevel.Warning, "Group {Group}: offsets are not committed yet. {Reason}")]
+    [LoggerMessage(106, LogLevel.Warning, "Group {Group}: offset commit failed. {Reason}")]
     internal static partial void CommitFailed(ILogger logger, string group, string reason);
 
-    [LoggerMessage(107, LogLevel.Warning, "Group {Group}: {Partition} has no offset {Offset} any more, and is read from {Start} on")]
+    [LoggerMessage(107, LogLevel.Warning, "Group {Group}: offset {Offset} of {Partition} is out of range; resetting to {Start}")]
     internal static partial void OffsetGone(ILogger logger, string group, TopicPartition partition, long offset, long start);
 
-    [LoggerMessage(108, LogLevel.Warning, "Group {Group}: some partitions cannot be read, and the others go on. {Reason}")]
+    [LoggerMessage(108, LogLevel.Warning, "Group {Group}: some partitions are unavailable; the consumer retries them and keeps fetching the others. {Reason}")]
     internal static partial void PartitionsUnavailable(ILogger logger, string group, string reason);
 
-    [LoggerMessage(109, LogLevel.Warning, "Group {Group}: the coordinator did not take the last offsets of {Partitions} within {Limit}. Some records may come again elsewhere")]
+    [LoggerMessage(109, LogLevel.Warning, "Group {Group}: final offset commit for {Partitions} timed out after {Limit}. Some records may be redelivered")]
     internal static partial void LastCommitFailed(ILogger logger, string group, string partitions, TimeSpan limit);
 
-    [LoggerMessage(110, LogLevel.Warning, "Group {Group}: topic {Topic} does not exist. It is read when it does")]
+    [LoggerMessage(110, LogLevel.Warning, "Group {Group}: topic {Topic} does not exist. It will be consumed once it is created")]
     internal static partial void NoTopic(ILogger logger, string group, string topic);
 
-    [LoggerMessage(111, LogLevel.Warning, "Group {Group}: this consumer waits for an open transaction that has offsets of its partitions. If the producer is gone, that lasts until the transaction's time is over")]
+    [LoggerMessage(111, LogLevel.Warning, "Group {Group}: waiting for an open transaction with pending offsets for this consumer's partitions. If its producer has stopped, the wait ends at the transaction timeout")]
     internal static partial void WaitsForTransaction(ILogger logger, string group);
 
     [LoggerMessage(112, LogLevel.Information, "Group {Group}: {Partition} is read again from offset {Offset}, because no transaction has committed the offsets of these records")]

@@ -134,17 +134,17 @@ public sealed record ConsumerOptions<TKey, TValue>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal ConsumerSettings Check()
     {
-        if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("Name the group: it shares the partitions and keeps the offsets. To read without one, call CreateReader.", nameof(GroupId));
+        if (string.IsNullOrEmpty(GroupId)) throw new ArgumentException("GroupId is empty: set it to the consumer group's id. To read without a group, call CreateReader.", nameof(GroupId));
         var pattern = string.IsNullOrEmpty(TopicPattern) ? null : new TopicPattern(TopicPattern, TopicPatternRefreshInterval);
         if ((Topics.Count > 0 || pattern is not null) == (Partitions is { Count: > 0 }))
-            throw new ArgumentException("Name either Topics or Partitions. A TopicPattern counts as Topics.", nameof(Topics));
+            throw new ArgumentException("Set either Topics or Partitions. A TopicPattern counts as Topics.", nameof(Topics));
         if (Topics.Any(string.IsNullOrEmpty) || Partitions?.Any(static p => string.IsNullOrEmpty(p.Topic) || p.Partition < 0) == true)
             throw new ArgumentException("A topic has no name, or a partition is negative.", nameof(Topics));
-        if (InstanceId is { Length: 0 }) throw new ArgumentException("An InstanceId is null or has characters.", nameof(InstanceId));
-        if (!Enum.IsDefined(AckMode)) throw new ArgumentOutOfRangeException(nameof(AckMode), AckMode, "There is no such mode.");
+        if (InstanceId is { Length: 0 }) throw new ArgumentException("InstanceId is empty: set an id, or leave it null.", nameof(InstanceId));
+        if (!Enum.IsDefined(AckMode)) throw new ArgumentOutOfRangeException(nameof(AckMode), AckMode, "Unknown AckMode.");
         ArgumentNullException.ThrowIfNull(StartAt);
-        if (StartAt.Offsets is not null) throw new ArgumentException("StartAt is for partitions that nothing is known of. To start at offsets, call SeekAsync in OnPartitionsAssigned.", nameof(StartAt));
-        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "There is no such isolation.");
+        if (StartAt.Offsets is not null) throw new ArgumentException("StartAt applies to partitions without a committed offset and cannot list offsets. To start at specific offsets, call SeekAsync in OnPartitionsAssigned.", nameof(StartAt));
+        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "Unknown isolation level.");
         ArgumentOutOfRangeException.ThrowIfLessThan(FetchBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(PartitionBytesMax, 1);
         RaftLogClientOptions.CheckPositive(FetchWaitMax, nameof(FetchWaitMax));

@@ -263,7 +263,7 @@ internal sealed class GroupMembership : IMembership
                 case LeaveGroupRequest leave:
                     return await ExchangeAsync<LeaveGroupRequest, LeaveGroupResponse>(_client.Calls, leave, timeout).ConfigureAwait(false);
                 default:
-                    throw new InvalidOperationException($"{request.GetType().Name} is none of a member's requests.");
+                    throw new InvalidOperationException($"{request.GetType().Name} is not a group membership request.");
             }
         }
         catch (CallFailedException e)

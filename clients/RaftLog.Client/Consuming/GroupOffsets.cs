@@ -9,7 +9,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
 {
     private const short FirstStableVersion = 7;
     private const string SharedGroupRemedy =
-        "Others share topics as this group, and only they may commit. Give a consumer that chose its partitions a GroupId of its own.";
+        "The group has active members, and only they may commit. Use a separate GroupId for a consumer with manually assigned Partitions.";
 
     /// <summary>
     /// The interval at which a manually assigned consumer recommits unchanged offsets. Brokers expire an empty group's offsets by commit time.

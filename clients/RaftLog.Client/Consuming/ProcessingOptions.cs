@@ -12,7 +12,7 @@ public sealed record ProcessingOptions
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
-        if (!Enum.IsDefined(Ordering)) throw new ArgumentOutOfRangeException(nameof(Ordering), Ordering, "There is no such order.");
+        if (!Enum.IsDefined(Ordering)) throw new ArgumentOutOfRangeException(nameof(Ordering), Ordering, "Unknown Ordering.");
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxConcurrency, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxConcurrency, 10_000);
     }

@@ -41,6 +41,6 @@ public sealed class RecordFormatException : Exception
     }
 
     private static string Advice(long offset, Exception cause) => Outage.IsBehind(cause)
-        ? "Something that the deserializer needs is away: read the record again later."
-        : $"To skip it, set OnDeserializationError in a consumer's options, or go on at offset {offset + 1}.";
+        ? "A service that the deserializer needs is unavailable: retry the record later."
+        : $"To skip it, set OnDeserializationError in a consumer's options, or continue at offset {offset + 1}.";
 }

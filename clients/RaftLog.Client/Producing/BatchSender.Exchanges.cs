@@ -144,7 +144,7 @@ internal sealed partial class BatchSender
         if (batch.SealedBytes <= limit) return true;
         var name = _settings.RequestBytesMax is null ? $"the broker's {RequestLimit.ConfigName}" : "RequestBytesMax";
         var (verdict, problem) = limit is null
-            ? (BatchAttemptOutcome.NotNow, new Problem(ErrorCode.RequestTimedOut, lane.Address.ToString(), $"The batch waits for the value of {name}."))
+            ? (BatchAttemptOutcome.NotNow, new Problem(ErrorCode.RequestTimedOut, lane.Address.ToString(), $"The batch is waiting for the lookup of {name}."))
             : (BatchAttemptOutcome.Refused, new Problem(ErrorCode.MessageTooLarge, Detail: $"The batch has {batch.SealedBytes} bytes, and {name} is {limit}."));
         if (line.NotWritten(batch, verdict, problem, now)) Refuse(line, batch, problem, now);
         return false;

@@ -45,5 +45,5 @@ internal sealed partial class BatchSender
     }
 
     private void FailAll(RaftLogException reason, long now) =>
-        GiveUp(new Problem(ErrorCode.TransactionAbortable, Detail: "The transaction is aborted, or has to be.", Cause: reason), now);
+        GiveUp(new Problem(ErrorCode.TransactionAbortable, Detail: "The transaction was aborted or must be aborted.", Cause: reason), now);
 }

@@ -141,7 +141,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private void Break(Exception e)
     {
         Dispose();
-        var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"A mistake in the client: {e.Message}", e), TimeSpan.Zero);
+        var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"Internal client error: {e.Message}", e), TimeSpan.Zero);
         _transaction?.Fail(failure);
         while (_noticed.TryDequeue(out var line)) _lines.Add(line);
         foreach (var line in _lines) line.Break(failure);

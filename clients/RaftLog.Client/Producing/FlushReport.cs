@@ -86,7 +86,7 @@ internal sealed class FlushReport
         }
 
         if (failures is { Records: > 1 })
-            throw failures.First.And($"That is the first of {failures.Records} records that were not delivered. To know which, await the Delivery of each.");
+            throw failures.First.And($"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each.");
         if ((failures?.First ?? flush.Witnessed) is { } failure) throw failure.ForAnother();
     }
 

@@ -29,7 +29,7 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
         Remedy: "Give DisposeAsync more time with DisposeTimeout, or call FlushAsync before it.");
 
     internal static readonly Problem InDoubt = new(ErrorCode.RequestTimedOut,
-        Detail: "The first attempt got no result, and the broker rejected the retry of the batch. The records may have been written all the same.");
+        Detail: "The first attempt got no result, and the broker rejected the retry of the batch. The records may still have been written.");
 
     private readonly Lock _gate = new();
     private readonly Queue<ProducerBatch> _waiting = new();
@@ -401,7 +401,7 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     private void ReportLate(ProducerBatch batch, long now, Action<ProducerBatch, RaftLogException> failed)
     {
         var isSent = batch.Number is not null;
-        var problem = isSent ? _problem with { Detail = $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may have been written all the same." } : _problem;
+        var problem = isSent ? _problem with { Detail = $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may still have been written." } : _problem;
         ReportFailed(batch, problem, now, failed);
     }
 

@@ -124,7 +124,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
         var result = _response.Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == line.Partition.Topic : t.TopicId == line.TopicId)
             ?.PartitionResponses.Find(p => p.Index == line.Partition.Partition);
         if (result is null)
-            return (new Problem(ErrorCode.UnknownServerError, Lane.Address.ToString(), "The broker's answer does not mention the partition."), -1);
+            return (new Problem(ErrorCode.UnknownServerError, Lane.Address.ToString(), "The Produce response does not include the partition."), -1);
         if (result.ErrorCode == ErrorCode.None) return (None, result.BaseOffset);
         var detail = result.RecordErrors.Count > 0 ? result.RecordErrors[0].BatchIndexErrorMessage : null;
         return (new Problem(Problem.ByName(result.ErrorCode), Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);

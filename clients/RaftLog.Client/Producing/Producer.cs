@@ -28,7 +28,7 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     internal Producer(TransactionSession session, ISerializer<TKey> keys, ISerializer<TValue> values) => (_session, _keys, _values) = (session, keys, values);
 
     private RecordWriter<TKey, TValue> Writer => _writer
-        ?? throw new InvalidOperationException("A producer with a TransactionalId writes only in transactions. Call BeginTransactionAsync, and send with what it returns.");
+        ?? throw new InvalidOperationException("A producer with a TransactionalId writes only in transactions. Call BeginTransactionAsync, and send through the returned transaction.");
 
     private TransactionSession Session => _session ?? throw new InvalidOperationException("Transactions need a TransactionalId in the producer's options.");
 

@@ -7,6 +7,6 @@ internal static partial class ProducerLog
 {
     internal static ILogger Of(RaftLogClient client) => client.Options.LoggerFactory.CreateLogger("RaftLog.Client.Producer");
 
-    [LoggerMessage(50, LogLevel.Error, "{Records} records were enqueued and are not delivered, and their producer is disposed. The first failure: {Reason}")]
+    [LoggerMessage(50, LogLevel.Error, "{Records} enqueued records were not delivered before the producer was disposed. First failure: {Reason}")]
     internal static partial void Undelivered(ILogger logger, long records, string reason);
 }

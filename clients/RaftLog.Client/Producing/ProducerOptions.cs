@@ -91,11 +91,11 @@ public sealed record ProducerOptions<TKey, TValue>
         ArgumentOutOfRangeException.ThrowIfLessThan(BatchBytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(BatchBytes, 64 << 20);
         if (RequestBytesMax is { } bytes) ArgumentOutOfRangeException.ThrowIfLessThan(bytes, 1, nameof(RequestBytesMax));
-        if (!RecordCompression.IsKnown(Compression)) throw new ArgumentOutOfRangeException(nameof(Compression), Compression, "There is no such codec.");
+        if (!RecordCompression.IsKnown(Compression)) throw new ArgumentOutOfRangeException(nameof(Compression), Compression, "Unknown compression codec.");
         RaftLogClientOptions.CheckPositive(DeliveryTimeout, nameof(DeliveryTimeout));
         RaftLogClientOptions.CheckPositive(DisposeTimeout, nameof(DisposeTimeout));
-        if (Linger >= DeliveryTimeout) throw new ArgumentException("Linger must be shorter than DeliveryTimeout: no batch would ever leave.", nameof(Linger));
-        if (TransactionalId is { Length: 0 }) throw new ArgumentException("A TransactionalId is null or has characters.", nameof(TransactionalId));
+        if (Linger >= DeliveryTimeout) throw new ArgumentException("Linger must be shorter than DeliveryTimeout, or batches would expire before they are sent.", nameof(Linger));
+        if (TransactionalId is { Length: 0 }) throw new ArgumentException("TransactionalId is empty: set an id, or leave it null.", nameof(TransactionalId));
         RaftLogClientOptions.CheckPositive(TransactionTimeout, nameof(TransactionTimeout));
         var transactions = TransactionalId is null ? null : new TransactionSettings(TransactionalId, TransactionTimeout, MayUseTransactionsV2);
         var batches = new RecordBatchOptions { Codec = Compression, CompressionLevel = CompressionLevel, IsTransactional = transactions is not null };
@@ -106,5 +106,5 @@ public sealed record ProducerOptions<TKey, TValue>
     /// <exception cref="ArgumentException"><see cref="Partitioner"/> is out of its range.</exception>
     internal KeyPartitioner CreatePartitioner() => Enum.IsDefined(Partitioner)
         ? new KeyPartitioner(Partitioner, CustomPartitioner)
-        : throw new ArgumentOutOfRangeException(nameof(Partitioner), Partitioner, "There is no such partitioner. Choose Murmur2, Crc32 or Fnv1a.");
+        : throw new ArgumentOutOfRangeException(nameof(Partitioner), Partitioner, "Unknown partitioner. Choose Murmur2, Crc32 or Fnv1a.");
 }

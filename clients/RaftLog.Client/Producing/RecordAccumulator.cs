@@ -250,7 +250,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
             return (uint)chosen < (uint)topic.Partitions.Length
                 ? chosen
                 : throw new ArgumentOutOfRangeException(
-                    nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: they count from 0 to {topic.Partitions.Length - 1}.");
+                    nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: valid partitions are 0 to {topic.Partitions.Length - 1}.");
         }
 
         return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? lines.Sticky.Next(topic, bytes);

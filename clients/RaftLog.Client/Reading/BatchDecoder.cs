@@ -142,5 +142,5 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     }
 
     private RaftLogException Corrupt(in FetchedBatch batch, RecordFault fault) =>
-        new($"Reading {topic}-{batch.Partition}", new Problem(ErrorCode.CorruptMessage, null, $"The batch at offset {batch.From} is broken: {fault}."), TimeSpan.Zero);
+        new($"Reading {topic}-{batch.Partition}", new Problem(ErrorCode.CorruptMessage, null, $"The batch at offset {batch.From} is corrupt: {fault}."), TimeSpan.Zero);
 }

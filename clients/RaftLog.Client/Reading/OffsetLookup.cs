@@ -38,7 +38,7 @@ internal static class OffsetLookup
     private static void CheckExists(RaftLogClient client, TopicView topic, int partition)
     {
         if (partition < topic.Partitions.Length) return;
-        var problem = new Problem(ErrorCode.UnknownTopicOrPartition, null, $"The topic has {topic.Partitions.Length} partitions, so there is no {partition}.");
+        var problem = new Problem(ErrorCode.UnknownTopicOrPartition, null, $"The topic has {topic.Partitions.Length} partitions, so partition {partition} does not exist.");
         throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
     }
 

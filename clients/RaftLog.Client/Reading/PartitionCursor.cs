@@ -37,7 +37,7 @@ internal sealed class PartitionCursor(int partition, long next, long end)
             var batch = records[..length];
             records = records[length..];
             if (!RecordBatch.HasValidCrc(batch.Span))
-                return new Problem(ErrorCode.CorruptMessage, leader.ToString(), $"The batch of partition {partition} at offset {Next} does not match its checksum.");
+                return new Problem(ErrorCode.CorruptMessage, leader.ToString(), $"The batch of partition {partition} at offset {Next} is corrupt: CRC mismatch.");
             var header = new RecordBatchHeader(batch.Span);
             var isAborted = aborted is not null && aborted.Includes(batch.Span);
             if (header.LastOffset.Value < Next) continue;

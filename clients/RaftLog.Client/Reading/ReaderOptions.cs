@@ -26,7 +26,7 @@ public sealed record ReaderOptions<TKey, TValue>
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()
     {
-        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "There is no such isolation.");
+        if (!Enum.IsDefined(Isolation)) throw new ArgumentOutOfRangeException(nameof(Isolation), Isolation, "Unknown isolation level.");
         ArgumentOutOfRangeException.ThrowIfLessThan(FetchBytesMax, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(PartitionBytesMax, 1);
         RaftLogClientOptions.CheckPositive(FetchWaitMax, nameof(FetchWaitMax));

@@ -196,5 +196,5 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     }
 
     private static string? Describe(PartitionCursor cursor, ErrorCode code) =>
-        code == ErrorCode.OffsetOutOfRange ? $"Partition {cursor.Partition} has no offset {cursor.Next}: its records were deleted, or it is beyond the end." : null;
+        code == ErrorCode.OffsetOutOfRange ? $"Offset {cursor.Next} of partition {cursor.Partition} is out of range: its records were deleted, or it is beyond the log end." : null;
 }

@@ -86,6 +86,6 @@ public static class Serdes
         else if (typeof(T) == typeof(System.Guid?)) serde = Nullable(Guid);
         if (serde is not null) return (ISerde<T>)serde;
         var name = System.Nullable.GetUnderlyingType(typeof(T)) is { } underlying ? $"{underlying.Name}?" : typeof(T).Name;
-        throw new ArgumentException($"There is no default format for {name}: set {option}, for example to Serdes.Json(…).", option);
+        throw new ArgumentException($"There is no default serde for {name}: set {option}, for example to Serdes.Json(…).", option);
     }
 }

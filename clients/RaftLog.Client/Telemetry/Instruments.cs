@@ -17,16 +17,16 @@ internal static class Instruments
     internal static ActivitySource Spans { get; } = new(RaftLogTelemetry.ActivitySourceName);
 
     internal static Counter<long> Sent { get; } =
-        Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}", "Records that were written, refused, or given up when their time was over.");
+        Meter.CreateCounter<long>("messaging.client.sent.messages", "{message}", "Records that were written, rejected or timed out.");
 
     internal static Histogram<double> SendDuration { get; } = Meter.CreateHistogram(
-        "messaging.client.operation.duration", "s", "From the first record of a batch to its result.", tags: null, Seconds);
+        "messaging.client.operation.duration", "s", "Time from appending a batch's first record until the batch completes.", tags: null, Seconds);
 
     internal static Counter<long> Consumed { get; } =
-        Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}", "Records that the program got as a member of a group.");
+        Meter.CreateCounter<long>("messaging.client.consumed.messages", "{message}", "Records delivered to the application by group consumers.");
 
     internal static Histogram<double> ProcessDuration { get; } =
-        Meter.CreateHistogram("messaging.process.duration", "s", "How long the program worked on a record.", tags: null, Seconds);
+        Meter.CreateHistogram("messaging.process.duration", "s", "Time that the application spent processing a record or batch.", tags: null, Seconds);
 
     // The conventions have no names for these two.
     internal static ObservableGauge<long> Lag { get; } = Meter.CreateObservableGauge(

@@ -70,7 +70,7 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     {
         var retryDeadline = Begin($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
         if (group.ClusterId is { } theirs && client.ClusterId is { } ours && theirs != ours)
-            throw new InvalidOperationException($"Group {group.GroupId} reads from cluster {theirs}, and {Id} writes to {ours}. A transaction stays within one cluster.");
+            throw new InvalidOperationException($"Group {group.GroupId} reads from cluster {theirs}, and {Id} writes to {ours}. A transaction cannot span clusters.");
         if (!work.Identity.IsV2) await AddGroupAsync(work, group.GroupId, retryDeadline, ct).ConfigureAwait(false);
         await InsistAsync(retryDeadline, group.Coordinator, work, async (connection, timeout) =>
         {

@@ -9,8 +9,8 @@ namespace RaftLog.Client.Transactions;
 /// </summary>
 internal sealed class TransactionSession : IAsyncDisposable
 {
-    private const string FencedDetail = "Another producer has taken the TransactionalId over, or a transaction took longer than TransactionTimeout.";
-    private const string FencedRemedy = "Dispose this producer. If no other is meant to have its TransactionalId, make a new one.";
+    private const string FencedDetail = "The producer was fenced: another producer uses the same TransactionalId, or a transaction took longer than TransactionTimeout.";
+    private const string FencedRemedy = "Dispose this producer. Create a new one, unless another producer is meant to own the TransactionalId.";
 
     private readonly RaftLogClient _client;
     private readonly ProducerSettings _settings;
@@ -84,7 +84,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     {
         ct.ThrowIfCancellationRequested();
         End(work, commits: true);
-        if (work.IsAbandoned) throw new InvalidOperationException("This transaction was aborted or disposed, or its producer was. It cannot be committed.");
+        if (work.IsAbandoned) throw new InvalidOperationException("This transaction was aborted or disposed, or its producer was disposed. It cannot be committed.");
         await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
         var outcome = work.Outcome;
         if (outcome == TransactionOutcome.Committed) return;
@@ -97,7 +97,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     internal async Task AbortAsync(TransactionWork work, CancellationToken ct)
     {
         End(work, commits: false);
-        if (work.Outcome != TransactionOutcome.Aborted) throw new InvalidOperationException("This transaction is committed, or may be. It cannot be aborted.");
+        if (work.Outcome != TransactionOutcome.Aborted) throw new InvalidOperationException("This transaction is or may be committed. It cannot be aborted.");
         await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
         if (work.Ended.IsCompleted) return;
         ct.ThrowIfCancellationRequested();
@@ -134,7 +134,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         {
             ct.ThrowIfCancellationRequested();
             throw Overdue("Beginning", _current?.Outcome == TransactionOutcome.Open
-                ? new Problem(ErrorCode.ConcurrentTransactions, Detail: "The last one is still open.", Remedy: "A producer has one at a time: commit or dispose each.")
+                ? new Problem(ErrorCode.ConcurrentTransactions, Detail: "The previous transaction is still open.", Remedy: "A producer runs one transaction at a time: commit or dispose it first.")
                 : null);
         }
     }
@@ -211,7 +211,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         if (isWhole && !work.HasSent) return;
         if (!isWhole)
         {
-            work.Fail(new OperationCanceledException("The program has aborted it."));
+            work.Fail(new OperationCanceledException("The application aborted the transaction."));
             await DropRecordsAsync().ConfigureAwait(false);
 
             // A write that arrives after the abort marker would leave a hanging transaction on brokers without verification (KIP-890).

@@ -112,7 +112,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         await RequestAsync(async () =>
         {
             if (!batch.Flow.Offsets.IsTransactional)
-                throw new InvalidOperationException("This consumer would count a batch as done even if its transaction fails. Set its AckMode to Transactional.");
+                throw new InvalidOperationException("This consumer would commit a batch's offsets even if its transaction fails. Set its AckMode to Transactional.");
             lock (_gate)
             {
                 batch.Claims.Claim(this, batch);

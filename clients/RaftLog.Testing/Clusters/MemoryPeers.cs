@@ -91,7 +91,7 @@ internal sealed class MemoryPeers
 
         public void EnterCluster(string clusterId) => Self = Self with { ClusterId = clusterId };
 
-        public Task OnConnectedAsync(ConnectionContext connection) => throw new InvalidOperationException("Nobody connects to this network.");
+        public Task OnConnectedAsync(ConnectionContext connection) => throw new InvalidOperationException("The in-memory peer network does not accept connections.");
 
         public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries)
         {

@@ -17,7 +17,7 @@ internal static class ProtocolNames
     internal static ApiKey Api(string name, IReadOnlyCollection<ApiKey> served)
     {
         var api = Find(Apis, name, "request", nameof(Api));
-        return served.Contains(api) ? api : throw new ArgumentException($"The broker does not serve '{name}', so such a request never gets that far.", nameof(name));
+        return served.Contains(api) ? api : throw new ArgumentException($"The broker does not support '{name}', so no fault can be injected into it.", nameof(name));
     }
 
     /// <exception cref="ArgumentException">The name is unknown. The message suggests the closest.</exception>

@@ -28,7 +28,7 @@ async Task BillAsync()
         }
         catch (Exception e) when (e is IOException or RaftLogException { IsFatal: false })
         {
-            Console.WriteLine($"{e.Message} What is not committed comes again.");
+            Console.WriteLine($"{e.Message} Uncommitted records will be redelivered.");
             attempt++;
         }
     }

@@ -53,16 +53,16 @@ internal static class SaslClientAuthenticator
 
     private static async Task ChooseAsync(BrokerConnection connection, string mechanism, TimeSpan timeout, CancellationToken ct)
     {
-        const string NoSasl = "This port takes no SASL.";
-        const string UsePort = "Leave Sasl out of the client's options, or use the address of a port that has it.";
+        const string NoSasl = "This listener does not use SASL.";
+        const string UsePort = "Leave Sasl out of the client's options, or use the address of a SASL listener.";
         if (!connection.Versions.TryChoose(ApiKey.SaslHandshake, out _, out _)) throw Failure(connection, ErrorCode.UnsupportedSaslMechanism, NoSasl, UsePort);
         using var answer = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
             new SaslHandshakeRequest { Mechanism = mechanism }, timeout, ct).ConfigureAwait(false);
         var body = answer.Body;
         if (body.ErrorCode == ErrorCode.None) return;
         if (body.ErrorCode == ErrorCode.IllegalSaslState) throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
-        var offered = body.Mechanisms.Count == 0 ? "" : $" It offers {string.Join(", ", body.Mechanisms)}.";
-        throw Refused(connection, body.ErrorCode, $"It does not take {mechanism}.{offered}");
+        var offered = body.Mechanisms.Count == 0 ? "" : $" Enabled mechanisms: {string.Join(", ", body.Mechanisms)}.";
+        throw Refused(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}");
     }
 
     private static async Task<byte[]?> BeginAsync(
@@ -84,7 +84,7 @@ internal static class SaslClientAuthenticator
         {
             // Thrown by application code. Do not quote its message, which may contain a secret.
             var detail = limit.IsCancellationRequested
-                ? $"{services.Tokens?.Silence ?? "Sasl.TokenProvider gave no token"} within {options.ConnectTimeout.TotalSeconds} s."
+                ? $"{services.Tokens?.Silence ?? "Sasl.TokenProvider returned no token"} within {options.ConnectTimeout.TotalSeconds} s."
                 : $"Sasl.TokenProvider failed with {e.GetType().Name}.";
             var problem = new Problem(ErrorCode.NetworkException, connection.Address.ToString(), detail, e);
             throw new CallFailedException(problem, mayHaveArrived: false);

@@ -36,7 +36,7 @@ internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash
         if (_serverSignature is null) return Prove(message);
         var isProven = !_isOver && TryDecode(Attribute(message, 0, 'v'), out var signature) && CryptographicOperations.FixedTimeEquals(signature, _serverSignature);
         _isOver = true;
-        return isProven ? null : throw new SaslException("It did not prove that it knows the password, so it may be an impostor.");
+        return isProven ? null : throw new SaslException("The SCRAM server signature is invalid, so the broker may be an impostor.");
     }
 
     /// <summary>A nonce for one exchange.</summary>
@@ -48,9 +48,9 @@ internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash
         var isSound = theirs.Length > nonce.Length && theirs.StartsWith(nonce, StringComparison.Ordinal);
         if (!isSound | !TryDecode(Attribute(serverFirst, 1, 's'), out var salt)
             | !int.TryParse(Attribute(serverFirst, 2, 'i'), NumberStyles.None, CultureInfo.InvariantCulture, out var iterations))
-            throw new SaslException($"Its answer is no {mechanism}.");
+            throw new SaslException($"The broker's response is not a valid {mechanism} message.");
         if (iterations is < IterationsMin or > IterationsMax)
-            throw new SaslException($"It asks for {iterations} iterations; the client does {IterationsMin} to {IterationsMax}.");
+            throw new SaslException($"The broker requires {iterations} iterations; the client supports {IterationsMin} to {IterationsMax}.");
 
         var bare = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Header))},r={theirs}";
         var signed = Encoding.UTF8.GetBytes($"{_first},{serverFirst},{bare}");

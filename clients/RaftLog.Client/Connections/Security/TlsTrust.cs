@@ -35,24 +35,24 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
     /// <param name="errors">The errors from chain building and host name verification.</param>
     internal (string Detail, string Remedy)? ProblemWith(string name, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (certificate is not X509Certificate2 own || chain is null) return ("It shows no certificate.", "Look at the broker's TLS settings.");
-        var setAuthority = $"Set {option} to the authority that issued it.";
-        var store = source ?? "this machine's store";
+        if (certificate is not X509Certificate2 own || chain is null) return ("The broker presented no certificate.", "Check the broker's TLS settings.");
+        var setAuthority = $"Set {option} to the CA that issued it.";
+        var store = source ?? "this machine's trust store";
         if (!IsAnchored(chain))
-            return ($"Its certificate leads to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is no authority in {store}.", setAuthority);
+            return ($"The broker's certificate chains to {chain.ChainElements.LastOrDefault()?.Certificate.Issuer}, which is not a trusted CA in {store}.", setAuthority);
 
         // A regenerated CA has the same name but a different key.
         if (chain.ChainStatus.Any(static s => s.Status == X509ChainStatusFlags.NotSignatureValid))
-            return ($"Its certificate was not issued by the authority in {store}, although that has the issuer's name.", setAuthority);
+            return ($"The broker's certificate was not signed by the CA in {store}, although the issuer name matches.", setAuthority);
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
             var reasons = chain.ChainStatus.Where(static s => (s.Status & LeadsNowhere) == 0).Select(static s => s.StatusInformation.Trim().TrimEnd('.'));
-            return ($"Its certificate is not valid: {string.Join(", ", reasons.Distinct())}.", "Renew it, or correct this machine's clock.");
+            return ($"The broker's certificate is not valid: {string.Join(", ", reasons.Distinct())}.", "Renew it, or correct this machine's clock.");
         }
 
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-            ? ($"Its certificate is not for {name}, but for {NamesOf(own)}.", "Connect by a name that is in it, or set Tls.ServerName to one if you know that this is the broker.")
+            ? ($"Hostname verification failed: the broker's certificate is not for {name}, but for {NamesOf(own)}.", "Connect with a name from the certificate, or set Tls.ServerName to one if you know that this is the broker.")
             : null;
     }
 

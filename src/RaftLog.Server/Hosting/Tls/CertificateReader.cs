@@ -6,9 +6,9 @@ namespace RaftLog.Server.Hosting.Tls;
 /// <summary>Reads certificates and keys from files, with specific error messages. .NET uses the same message for many different faults.</summary>
 internal static class CertificateReader
 {
-    private const string NoCertificate = "it holds no certificate in PEM form; openssl x509 -in FILE -out NEWFILE makes one from others";
+    private const string NoCertificate = "it holds no certificate in PEM form; openssl x509 -in FILE -out NEWFILE converts other formats";
     private const string JavaKeystore =
-        "it is a keystore of Java's own kind; keytool -importkeystore -srckeystore FILE -destkeystore NEWFILE -deststoretype PKCS12 makes a PKCS#12 file of it";
+        "it is a Java keystore (JKS); keytool -importkeystore -srckeystore FILE -destkeystore NEWFILE -deststoretype PKCS12 converts it to PKCS#12";
 
     private const byte AsnSequence = 0x30; // the first byte of a DER file
     private const int WrongPassword = unchecked((int)0x80070056); // ERROR_INVALID_PASSWORD
@@ -72,7 +72,7 @@ internal static class CertificateReader
         }
         catch (CryptographicException e) when (e.HResult == WrongPassword)
         {
-            throw new CryptographicException(password is null ? "it needs a password; name a file with it in passwordFile" : "its password is not the one in passwordFile", e);
+            throw new CryptographicException(password is null ? "it needs a password; set passwordFile to a file that contains it" : "its password is not the one in passwordFile", e);
         }
     }
 

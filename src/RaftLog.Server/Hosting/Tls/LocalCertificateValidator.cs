@@ -8,7 +8,7 @@ namespace RaftLog.Server.Hosting.Tls;
 internal static class LocalCertificateValidator
 {
     private const string Missing =
-        ". If that is an intermediate authority, put its certificate behind this one in the same file; otherwise have one of the authorities issue the certificate";
+        ". If that is an intermediate CA, append its certificate to this file; otherwise have a trusted CA issue the certificate";
 
     private const string AnyUsage = "2.5.29.37.0";
 
@@ -65,14 +65,14 @@ internal static class LocalCertificateValidator
 
         if (path.FirstOrDefault(c => now < c.NotBefore) is { } early)
         {
-            return $"{NameOf(early, path)} is not valid before {InWords(early.NotBefore)}, and this machine's clock says {InWords(now.UtcDateTime)}; correct the clock or wait";
+            return $"{NameOf(early, path)} is not valid before {InWords(early.NotBefore)}, and this machine's clock reads {InWords(now.UtcDateTime)}; correct the clock or wait";
         }
 
         return null;
     }
 
     private static string NameOf(X509Certificate2 certificate, X509Certificate2[] path) =>
-        ReferenceEquals(certificate, path[0]) ? "it" : $"the certificate of its authority {certificate.Subject}";
+        ReferenceEquals(certificate, path[0]) ? "it" : $"the certificate of its CA {certificate.Subject}";
 
     private static string InWords(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }

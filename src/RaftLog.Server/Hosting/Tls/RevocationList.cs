@@ -13,7 +13,7 @@ internal sealed class RevocationList
 {
     private const string Begin = "-----BEGIN";
     private const string NothingUsable =
-        "it holds something else than certificates and revocation lists in PEM form; openssl x509 or openssl crl, with -in FILE -out NEWFILE, makes that form";
+        "it must contain only certificates and CRLs in PEM form; openssl x509 or openssl crl, with -in FILE -out NEWFILE, converts to PEM";
 
     private readonly HashSet<(string Issuer, string Serial)> _named = [];
 
@@ -31,7 +31,7 @@ internal sealed class RevocationList
         var (withdrawn, text, blocks) = (new RevocationList(file), System.IO.File.ReadAllText(file), 0);
         for (var rest = text.AsSpan(); PemEncoding.TryFind(rest, out var block); rest = rest[block.Location.End..], blocks++)
             withdrawn.Add(rest[block.Label], Convert.FromBase64String(rest[block.Base64Data].ToString()));
-        if (blocks != text.AsSpan().Count(Begin)) throw new CryptographicException("one of its PEM blocks is cut off or damaged; write it again");
+        if (blocks != text.AsSpan().Count(Begin)) throw new CryptographicException("one of its PEM blocks is truncated or corrupt; regenerate the file");
         var isEmpty = text.Split('\n', StringSplitOptions.TrimEntries).All(static line => line is "" or ['#', ..]);
         return blocks > 0 || isEmpty ? withdrawn : throw new CryptographicException(NothingUsable);
     }
@@ -57,7 +57,7 @@ internal sealed class RevocationList
         }
         catch (AsnContentException e)
         {
-            throw new CryptographicException("a revocation list in it is damaged; write it again", e);
+            throw new CryptographicException("it contains a corrupt CRL; regenerate the file", e);
         }
     }
 

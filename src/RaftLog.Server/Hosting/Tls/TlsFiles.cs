@@ -76,7 +76,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
         var password = PasswordFile is null ? null : Reading("passwordFile", PasswordFile, static path => File.ReadAllText(path).Trim());
         if (Reading("certificate", certificate, CertificateReader.IsPkcs12))
         {
-            if (key is not null) throw Unusable("key", key, $"{certificate} is a PKCS#12 file and has the key; leave this one out");
+            if (key is not null) throw Unusable("key", key, $"{certificate} is a PKCS#12 file and already contains the key; remove this setting");
             return Reading("certificate", certificate, path => CertificateReader.ReadPkcs12(path, password));
         }
 

@@ -99,7 +99,7 @@ internal sealed class TlsIdentity : IDisposable
         catch (Exception e)
         {
             // An unhandled exception on a timer thread would crash the process.
-            Log.EscapedException(_logger, "looking at certificates", e);
+            Log.EscapedException(_logger, "checking certificates", e);
         }
     }
 

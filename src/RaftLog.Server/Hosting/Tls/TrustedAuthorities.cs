@@ -51,9 +51,9 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
     /// </summary>
     internal string? ProblemWithOther(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (certificate is null || chain is null) return "it shows none";
+        if (certificate is null || chain is null) return "no certificate was presented";
         var isSound = (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None;
-        return ProblemWith(chain, isSound) is { } why ? $"{Shortened(certificate.Subject)} is not believed: {why}" : null;
+        return ProblemWith(chain, isSound) is { } why ? $"{Shortened(certificate.Subject)} is not trusted: {why}" : null;
     }
 
     /// <summary>Returns the reason that a chain is not trusted, or null if it is.</summary>
@@ -62,8 +62,8 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
     internal string? ProblemWith(X509Chain chain, bool isSound)
     {
         var path = Anchored(chain);
-        if (path.Length == 0) return $"it leads to {Shortened(chain.ChainElements.LastOrDefault()?.Certificate.Issuer)}, which is no authority in {file}";
-        if (withdrawn is not null && Array.Find(path, withdrawn.Contains) is { } named) return $"{withdrawn.File} withdraws the certificate of {named.Subject}";
+        if (path.Length == 0) return $"it chains to {Shortened(chain.ChainElements.LastOrDefault()?.Certificate.Issuer)}, which is not a trusted CA in {file}";
+        if (withdrawn is not null && Array.Find(path, withdrawn.Contains) is { } named) return $"the certificate of {named.Subject} is revoked in {withdrawn.File}";
         if (isSound) return null;
         var reasons = chain.ChainStatus.Where(static s => (s.Status & LeadsNowhere) == 0).Select(static s => s.StatusInformation.Trim());
         return string.Join(", ", reasons.Distinct());
@@ -80,7 +80,7 @@ internal sealed class TrustedAuthorities(string file, X509Certificate2Collection
         using var chain = new X509Chain { ChainPolicy = Policy() };
         chain.ChainPolicy.VerificationFlags |= X509VerificationFlags.IgnoreNotTimeValid;
         chain.ChainPolicy.ExtraStore.AddRange(shown[1..]);
-        return ProblemWith(chain, chain.Build(shown[0])) is { } why ? $"{shown[0].Subject} is not believed: {why}" : null;
+        return ProblemWith(chain, chain.Build(shown[0])) is { } why ? $"{shown[0].Subject} is not trusted: {why}" : null;
     }
 
     /// <summary>Truncates a name, because an unauthenticated client can put arbitrarily long names in its certificate.</summary>
