@@ -1,15 +1,10 @@
 namespace RaftLog.Client;
 
-/// <summary>Exponential backoff: each delay is twice the previous delay, up to a limit. Not thread-safe.</summary>
+/// <summary>Counts the failures of one operation and adds jitter to its <see cref="ExponentialBackoff"/>. Not thread-safe.</summary>
 internal sealed class Backoff(TimeSpan first, TimeSpan max)
 {
-    private TimeSpan _next = first < max ? first : max;
+    private long _failures;
 
     /// <summary>Returns the next delay, with jitter so that callers that failed together do not retry together.</summary>
-    internal TimeSpan Next()
-    {
-        var pause = _next * (0.8 + (0.4 * Random.Shared.NextDouble()));
-        _next = _next * 2 < max ? _next * 2 : max;
-        return pause;
-    }
+    internal TimeSpan Next() => ExponentialBackoff.Delay(first, max, ++_failures) * (0.8 + (0.4 * Random.Shared.NextDouble()));
 }
