@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 
 namespace RaftLog.Client.Admin;
 
@@ -32,10 +33,11 @@ internal sealed class UserAdmin(AdminCalls calls)
     internal Task SetPasswordAsync(string user, string password, SaslMechanism mechanism, int? iterations, CancellationToken ct)
     {
         var number = NumberOf(mechanism);
-        var (hash, hashBytes) = number == Sha256 ? (HashAlgorithmName.SHA256, SHA256.HashSizeInBytes) : (HashAlgorithmName.SHA512, SHA512.HashSizeInBytes);
+        var hash = number == Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
         var row = new AlterUserScramCredentialsRequest.ScramCredentialUpsertion
         { Name = user, Mechanism = number, Iterations = iterations ?? IterationsDefault, Salt = RandomNumberGenerator.GetBytes(SaltBytes) };
-        row.SaltedPassword = Rfc2898DeriveBytes.Pbkdf2(password, row.Salt.Span, row.Iterations, hash, hashBytes);
+        var strictUtf8 = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+        row.SaltedPassword = ScramKeyDerivation.SaltPassword(hash, strictUtf8.GetBytes(password), row.Salt.Span, row.Iterations);
         return AlterAsync($"Setting the password of user {user}", new AlterUserScramCredentialsRequest { Upsertions = [row] }, ct);
     }
 

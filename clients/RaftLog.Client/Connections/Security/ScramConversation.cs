@@ -54,12 +54,11 @@ internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash
 
         var bare = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Header))},r={theirs}";
         var signed = Encoding.UTF8.GetBytes($"{_first},{serverFirst},{bare}");
-        var length = CryptographicOperations.HashData(hash, []).Length;
-        var salted = Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(password), salt, iterations, hash, length);
-        var clientKey = CryptographicOperations.HmacData(hash, salted, "Client Key"u8);
-        var proof = CryptographicOperations.HmacData(hash, CryptographicOperations.HashData(hash, clientKey), signed);
+        var salted = ScramKeyDerivation.SaltPassword(hash, Encoding.UTF8.GetBytes(password), salt, iterations);
+        var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(hash, salted);
+        var proof = CryptographicOperations.HmacData(hash, storedKey, signed);
         for (var i = 0; i < proof.Length; i++) proof[i] ^= clientKey[i];
-        _serverSignature = CryptographicOperations.HmacData(hash, CryptographicOperations.HmacData(hash, salted, "Server Key"u8), signed);
+        _serverSignature = CryptographicOperations.HmacData(hash, serverKey, signed);
         return Encoding.UTF8.GetBytes($"{bare},p={Convert.ToBase64String(proof)}");
     }
 
