@@ -1,5 +1,4 @@
 using System.Net.Security;
-using System.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -18,8 +17,8 @@ internal static class TlsFiles
     /// <exception cref="TlsFileException">The source cannot be read, or holds no certificate.</exception>
     internal static TlsTrust ReadTrust(TlsOptions options, string path = "Tls")
     {
-        if (options.CaFile is { } file) return Trust(nameof(options.CaFile), file, () => ReadCertificates(File.ReadAllText(file)));
-        if (options.CaPem is { } pem) return Trust(nameof(options.CaPem), PemText, () => ReadCertificates(Unescape(pem)));
+        if (options.CaFile is { } file) return Trust(nameof(options.CaFile), file, () => CertificateLoader.LoadPem(File.ReadAllText(file)));
+        if (options.CaPem is { } pem) return Trust(nameof(options.CaPem), PemText, () => CertificateLoader.LoadPem(Unescape(pem)));
         if (options.CaStore is { } store)
         {
             const string Name = CertificateStores.CaStoreName;
@@ -48,7 +47,7 @@ internal static class TlsFiles
 
         if (options.Certificate is not { } given) return null;
         return Own(options.CertificateProvider is null ? nameof(options.Certificate) : nameof(options.CertificateProvider), "the given certificate", () =>
-            given.HasPrivateKey ? (WithStoredKey(given), []) : throw new CryptographicException("it has no private key"));
+            given.HasPrivateKey ? (CertificateLoader.WithStoredKey(given), []) : throw new CryptographicException("it has no private key"));
 
         SslStreamCertificateContext Own(string option, string source, Func<(X509Certificate2, X509Certificate2Collection)> read) =>
             Reading($"Tls.{option}", source, () =>
@@ -65,48 +64,16 @@ internal static class TlsFiles
     private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadFile(string path, TlsOptions options)
     {
         var text = File.ReadAllText(path);
-        if (!text.Contains(TlsOptions.PemStart, StringComparison.Ordinal)) return ReadPkcs12(path, options.KeyPassword);
+        if (!text.Contains(TlsOptions.PemStart, StringComparison.Ordinal)) return CertificateLoader.LoadPkcs12(File.ReadAllBytes(path), options.KeyPassword);
         return ReadPem(text, options.KeyFile is null ? text : File.ReadAllText(options.KeyFile), $"the key in {options.KeyFile ?? path}", options.KeyPassword);
     }
 
     private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPem(string certificates, string key, string keyName, string? password)
     {
-        var others = ReadCertificates(certificates);
+        var others = CertificateLoader.LoadPem(certificates);
         others.RemoveAt(0);
-        var isEncrypted = key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal);
-        if (isEncrypted && password is null) throw new CryptographicException($"{keyName} is encrypted: set Tls.KeyPassword");
-        var own = isEncrypted ? X509Certificate2.CreateFromEncryptedPem(certificates, key, password) : X509Certificate2.CreateFromPem(certificates, key);
-        return (WithStoredKey(own), others);
-    }
-
-    private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPkcs12(string path, string? password)
-    {
-        var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(path, password);
-        var own = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new CryptographicException("it holds no private key");
-        all.Remove(own);
-        return (own, all);
-    }
-
-    /// <summary>TLS on Windows cannot use a key that is only in memory.</summary>
-    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
-    {
-        if (!OperatingSystem.IsWindows()) return certificate;
-        try
-        {
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
-        }
-        catch (CryptographicException)
-        {
-            // A key that cannot be exported is usually in a store already.
-            return certificate;
-        }
-    }
-
-    private static X509Certificate2Collection ReadCertificates(string pem)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPem(pem);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException("it holds no certificate in PEM form");
+        if (password is null && CertificateLoader.IsEncryptedKey(key)) throw new CryptographicException($"{keyName} is encrypted: set Tls.KeyPassword");
+        return (CertificateLoader.WithStoredKey(CertificateLoader.LoadPemWithKey(certificates, key, password)), others);
     }
 
     private static T Reading<T>(string option, string source, Func<T> read)
@@ -115,8 +82,7 @@ internal static class TlsFiles
         {
             return read();
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or CryptographicException or ArgumentException
-            or NotSupportedException)
+        catch (Exception e) when (CertificateLoader.IsLoadFailure(e))
         {
             throw new TlsFileException($"{option}: {source} cannot be used: {e.Message.TrimEnd('.')}.", e);
         }

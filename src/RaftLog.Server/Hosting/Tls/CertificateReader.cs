@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Hosting.Tls;
 
 /// <summary>Reads certificates and keys from files, with specific error messages. .NET uses the same message for many different faults.</summary>
 internal static class CertificateReader
 {
-    private const string NoCertificate = "it holds no certificate in PEM form; openssl x509 -in FILE -out NEWFILE converts other formats";
+    private const string ConversionAdvice = "; openssl x509 -in FILE -out NEWFILE converts other formats";
     private const string JavaKeystore =
         "it is a Java keystore (JKS); keytool -importkeystore -srckeystore FILE -destkeystore NEWFILE -deststoretype PKCS12 converts it to PKCS#12";
 
@@ -34,12 +35,7 @@ internal static class CertificateReader
     }
 
     /// <summary>Reads all certificates in a PEM file. Throws if there are none.</summary>
-    internal static X509Certificate2Collection ReadPem(string path)
-    {
-        var certificates = new X509Certificate2Collection();
-        certificates.ImportFromPemFile(path);
-        return certificates.Count > 0 ? certificates : throw new CryptographicException(NoCertificate);
-    }
+    internal static X509Certificate2Collection ReadPem(string path) => CertificateLoader.LoadPem(File.ReadAllText(path), ConversionAdvice);
 
     /// <summary>Reads a PEM file's first certificate with its private key, which may be in the same file.</summary>
     internal static X509Certificate2 ReadPemWithKey(string certificate, string key, string? password)
@@ -48,7 +44,7 @@ internal static class CertificateReader
         var certificates = ReadPem(certificate);
         if (UnsupportedAlgorithms.TryGetValue(certificates[0].GetKeyAlgorithm(), out var algorithm))
             throw new CryptographicException($"the certificate has an {algorithm} key, which is not supported; issue one with an RSA or ECDSA key");
-        var keyPassword = text.Contains("-----BEGIN ENCRYPTED PRIVATE KEY-----", StringComparison.Ordinal) ? password : null;
+        var keyPassword = CertificateLoader.IsEncryptedKey(text) ? password : null;
         if (WithKey(certificates[0], text, keyPassword) is { } own) return own;
         throw new CryptographicException(
             certificates.Skip(1).FirstOrDefault(other => WithKey(other, text, keyPassword) is not null) is { } later
@@ -65,10 +61,7 @@ internal static class CertificateReader
     {
         try
         {
-            var all = X509CertificateLoader.LoadPkcs12CollectionFromFile(path, password);
-            var own = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new CryptographicException("it holds no private key");
-            all.Remove(own);
-            return (own, all);
+            return CertificateLoader.LoadPkcs12(File.ReadAllBytes(path), password);
         }
         catch (CryptographicException e) when (e.HResult == WrongPassword)
         {
@@ -80,8 +73,7 @@ internal static class CertificateReader
     {
         try
         {
-            var pem = certificate.ExportCertificatePem();
-            return password is null ? X509Certificate2.CreateFromPem(pem, keyPem) : X509Certificate2.CreateFromEncryptedPem(pem, keyPem, password);
+            return CertificateLoader.LoadPemWithKey(certificate.ExportCertificatePem(), keyPem, password);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException)
         {

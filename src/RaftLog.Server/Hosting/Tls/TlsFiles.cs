@@ -1,7 +1,7 @@
 using System.Net.Security;
-using System.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Hosting.Tls;
 
@@ -66,7 +66,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
             ? (LocalCertificateValidator.ProblemForClients(own, areDatesChecked ? now : null), own)
             : LocalCertificateValidator.Check(own, chain, authorities, now);
         if (problem is not null) throw Unusable("certificate", certificate, problem);
-        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null); // Schannel rejects ephemeral keys
+        own = CertificateLoader.WithStoredKey(own);
         var trust = IsForClients ? authorities?.ToAdvertise() : null;
         return new TlsCredentials(SslStreamCertificateContext.Create(own, chain, offline: true, trust), authorities, firstToExpire);
     }
@@ -91,7 +91,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
         {
             return read(path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or CryptographicException or ArgumentException)
+        catch (Exception e) when (CertificateLoader.IsLoadFailure(e))
         {
             throw Unusable(name, path, e.Message, e);
         }
