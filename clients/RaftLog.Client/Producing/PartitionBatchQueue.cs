@@ -289,8 +289,12 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
         {
             _isClosed = true;
             if (_open is not null) CloseOpen();
-            foreach (var batch in _numbered) batch.ReportFailed(failure);
-            foreach (var batch in _waiting) batch.ReportFailed(failure);
+            foreach (var batch in _numbered.Concat(_waiting))
+            {
+                // The buffer is not returned to the pool, because another thread may still be sealing or sending it.
+                batch.ReleaseReservation(budget);
+                batch.ReportFailed(failure);
+            }
         }
     }
 

@@ -159,7 +159,14 @@ internal sealed class ProducerBatch
     internal void Release(MemoryBudget budget)
     {
         ReleaseBytes();
+        ReleaseReservation(budget);
+    }
+
+    /// <summary>Releases only the memory reservation. Idempotent.</summary>
+    internal void ReleaseReservation(MemoryBudget budget)
+    {
         budget.Return(ChargedBytes);
+        ChargedBytes = 0;
     }
 
     /// <summary>Releases only the buffer, for example after the halves have taken over the reservation.</summary>
