@@ -69,7 +69,7 @@ public sealed record RaftLogClientOptions
     internal TimeSpan WithinCall(TimeSpan bound) => bound < CallTimeout ? bound : CallTimeout;
 
     /// <summary>Returns a copy that later changes to these options do not affect.</summary>
-    internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl is null ? null : Sasl with { Oidc = Sasl.Oidc?.Copy() } };
+    internal RaftLogClientOptions Copy() => this with { Tls = Tls?.Copy(), Sasl = Sasl?.Copy() };
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
     internal void Check()

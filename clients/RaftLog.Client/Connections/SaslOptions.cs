@@ -35,6 +35,9 @@ public sealed record SaslOptions
     /// <summary>Describes the options without secrets.</summary>
     public override string ToString() => Username is null ? $"{Mechanism}" : $"{Mechanism} as {Username}";
 
+    /// <summary>Returns a copy that later changes to these options do not affect.</summary>
+    internal SaslOptions Copy() => this with { Oidc = Oidc?.Copy(), Extensions = new Dictionary<string, string>(Extensions) };
+
     /// <exception cref="ArgumentException">An option is missing or invalid.</exception>
     internal void Check()
     {
