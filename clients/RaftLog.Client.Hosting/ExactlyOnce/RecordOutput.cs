@@ -27,7 +27,7 @@ internal sealed class RecordOutput(IServiceProvider services, string cluster) : 
 
         // Capture now: by the time the record is written, the handler may have changed the headers and its span has ended.
         if (options.Headers is { } headers) options = options with { Headers = [.. headers.Select(static h => new RecordHeader(h.Key, h.Value?.ToArray()))] };
-        if (ProducerTelemetry.IsTraced) options = TraceContext.AddTo(options, span: null);
+        if (ProducerTelemetry.IsTraced) options = ProducerTelemetry.WithTraceContext(options, span: null);
         lock (_gate)
         {
             if (_isClosed) throw new InvalidOperationException("Output cannot be added after the handler has returned. Await every task that adds output.");

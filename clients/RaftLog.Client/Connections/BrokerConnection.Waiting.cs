@@ -1,5 +1,3 @@
-using RaftLog.Client.Metadata;
-
 namespace RaftLog.Client.Connections;
 
 /// <content>Request timeouts. One timer serves all calls and the idle limit.</content>
@@ -53,7 +51,7 @@ internal sealed partial class BrokerConnection
                 return;
             }
 
-            call.LookAt = Math.Min(call.Deadline, now + Ticks(LeaderChangeDetector.Interval));
+            call.LookAt = Math.Min(call.Deadline, now + Ticks(call.Watch.CheckInterval));
         }
 
         lock (_gate)

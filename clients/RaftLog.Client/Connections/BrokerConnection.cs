@@ -3,7 +3,6 @@ using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using RaftLog.Client.Connections.Security;
-using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Connections;
 
@@ -84,7 +83,7 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <exception cref="CallFailedException">No response arrived.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled. The broker may still process the request.</exception>
     internal ValueTask<PooledResponse<TResponse>> CallAsync<TRequest, TResponse>(
-        TRequest request, TimeSpan timeout, CancellationToken ct, LeaderChangeDetector? watch = null, short versionMax = short.MaxValue)
+        TRequest request, TimeSpan timeout, CancellationToken ct, ILeaderChangeDetector? watch = null, short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {

@@ -1,5 +1,3 @@
-using RaftLog.Client.Metadata;
-
 namespace RaftLog.Client.Connections;
 
 /// <summary>A pending request. The connection completes it exactly once, with a response or a failure.</summary>
@@ -21,7 +19,7 @@ internal abstract class PendingCall(ApiKey api, IWireMessage request)
     internal TimeSpan Timeout { get; init; }
 
     /// <summary>Detects a leader change so that the wait can end early; null to wait for the full timeout.</summary>
-    internal LeaderChangeDetector? Watch { get; init; }
+    internal ILeaderChangeDetector? Watch { get; init; }
 
     /// <summary>The timestamp at which the call times out. Managed by the connection, like <see cref="LookAt"/>.</summary>
     internal long Deadline { get; set; }

@@ -1,5 +1,3 @@
-using RaftLog.Client.Transactions;
-
 namespace RaftLog.Client.Consuming;
 
 /// <summary>
@@ -16,7 +14,7 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
         ErrorCode.TransactionAbortable, Detail: "Records before the batch are not committed, or a seek changed the consumer's position.", Remedy: GoOn);
 
     private readonly Lock _gate = new();
-    private TransactionWork? _holder;
+    private object? _holder; // the claiming transaction; only its identity matters
     private BatchOrigin _claimed;
     private long _handedEnd = start;
     private volatile bool _isInDoubt;
@@ -41,7 +39,7 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
 
     /// <exception cref="RaftLogException">The partition is no longer assigned, or the batch is no longer next in order.</exception>
     /// <exception cref="InvalidOperationException">The batch is already claimed or acknowledged.</exception>
-    internal void Claim(TransactionWork transaction, in BatchOrigin batch)
+    internal void Claim(object transaction, in BatchOrigin batch)
     {
         lock (_gate)
         {
@@ -59,7 +57,7 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
     }
 
     /// <summary>Applies a finished transaction's outcome to its claim.</summary>
-    internal void Release(TransactionWork transaction, TransactionOutcome outcome)
+    internal void Release(object transaction, TransactionOutcome outcome)
     {
         lock (_gate)
         {

@@ -10,14 +10,16 @@ namespace RaftLog.Client.Metadata;
 /// <param name="partitions">The partitions in the request.</param>
 /// <param name="waitMax">The time for which the request allows the broker to delay its response.</param>
 internal sealed class LeaderChangeDetector(ClusterMetadata metadata, BrokerAddress leader, IEnumerable<TopicPartition> partitions, TimeSpan waitMax = default)
+    : ILeaderChangeDetector
 {
     internal static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The delay before the first check.</summary>
-    internal TimeSpan Grace { get; } = waitMax + Interval;
+    public TimeSpan CheckInterval => Interval;
+
+    public TimeSpan Grace { get; } = waitMax + Interval;
 
     /// <summary>Returns true if another broker leads one of the partitions. Also starts a metadata refresh for the next check.</summary>
-    internal bool HasSuccessor()
+    public bool HasSuccessor()
     {
         _ = metadata.RenewAsync();
         var view = metadata.View;

@@ -15,5 +15,5 @@ internal sealed class FlushScope
     }
 
     /// <summary>The producer whose flush ends the scope. Null if no flush does: the scope spans several producers, or belongs to a handler.</summary>
-    internal FlushReport? EndedBy { get; set; }
+    internal object? EndedBy { get; set; }
 }

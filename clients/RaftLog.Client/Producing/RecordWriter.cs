@@ -60,7 +60,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         using var span = ProducerTelemetry.BeginSend(topic, records.ClientId);
         try
         {
-            var written = await SendUntracedAsync(topic, key, value, isTombstone, TraceContext.AddTo(options, span), ct).ConfigureAwait(false);
+            var written = await SendUntracedAsync(topic, key, value, isTombstone, ProducerTelemetry.WithTraceContext(options, span), ct).ConfigureAwait(false);
             span.Tell(written);
             return written;
         }
@@ -76,7 +76,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         using var span = ProducerTelemetry.BeginCreate(topic, records.ClientId);
         try
         {
-            return await AddAsync(topic, key, value, isTombstone: false, TraceContext.AddTo(options, span), send: null, scope, ct).ConfigureAwait(false);
+            return await AddAsync(topic, key, value, isTombstone: false, ProducerTelemetry.WithTraceContext(options, span), send: null, scope, ct).ConfigureAwait(false);
         }
         catch (Exception e)
         {

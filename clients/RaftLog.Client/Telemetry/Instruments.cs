@@ -6,7 +6,7 @@ namespace RaftLog.Client.Telemetry;
 /// <summary>The client's OpenTelemetry instruments, shared by all clients in the process.</summary>
 internal static class Instruments
 {
-    private static readonly Meter Meter = new(RaftLogTelemetry.MeterName);
+    internal static readonly Meter Meter = new(RaftLogTelemetry.MeterName);
 
     /// <summary>The buckets that the conventions advise, in seconds.</summary>
     private static readonly InstrumentAdvice<double> Seconds = new()
@@ -27,16 +27,6 @@ internal static class Instruments
 
     internal static Histogram<double> ProcessDuration { get; } =
         Meter.CreateHistogram("messaging.process.duration", "s", "Time that the application spent processing a record or batch.", tags: null, Seconds);
-
-    // The conventions have no names for these two.
-    internal static ObservableGauge<long> Lag { get; } = Meter.CreateObservableGauge(
-        "raftlog.client.consumer.lag",
-        static () => LagMonitor.Observe(static p => p.EndOffset < 0 ? null : p.Lag),
-        "{message}",
-        "Offsets between a consumer's position and the end of a partition.");
-
-    internal static ObservableGauge<long> ConsumerPosition { get; } = Meter.CreateObservableGauge(
-        "raftlog.client.consumer.position", static () => LagMonitor.Observe(static p => p.Position), "{offset}", "A consumer's position in a partition.");
 
     /// <summary>Returns the tags common to all spans and metrics.</summary>
     internal static TagList Tags(string operation, string type, string? topic) => new(

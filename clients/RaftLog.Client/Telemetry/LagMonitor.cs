@@ -11,9 +11,19 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);
     private static readonly ConcurrentDictionary<LagMonitor, bool> Running = new();
 
+    // The OpenTelemetry conventions have no names for these two.
+    private static ObservableGauge<long> LagGauge { get; } = Instruments.Meter.CreateObservableGauge(
+        "raftlog.client.consumer.lag",
+        static () => Observe(static p => p.EndOffset < 0 ? null : p.Lag),
+        "{message}",
+        "Offsets between a consumer's position and the end of a partition.");
+
+    private static ObservableGauge<long> PositionGauge { get; } = Instruments.Meter.CreateObservableGauge(
+        "raftlog.client.consumer.position", static () => Observe(static p => p.Position), "{offset}", "A consumer's position in a partition.");
+
     /// <summary>Returns one measurement per owned partition of each consumer in the process. A series ends when its partition is revoked.</summary>
     /// <param name="measure">Returns null for a value that is not known yet.</param>
-    internal static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) => Running.Keys.SelectMany(m => m.Measure(measure));
+    private static IEnumerable<Measurement<long>> Observe(Func<PartitionLag, long?> measure) => Running.Keys.SelectMany(m => m.Measure(measure));
 
     /// <summary>Asks the leaders for the end offsets.</summary>
     /// <exception cref="RaftLogException">A partition had no leader within the call timeout.</exception>
@@ -34,15 +44,15 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     /// </summary>
     internal async Task RunAsync(CancellationToken ct)
     {
-        // The gauges are published when Instruments is initialized, and an idle consumer uses no other instrument.
-        _ = Instruments.ConsumerPosition;
+        // The gauges are published when this class's static members are initialized.
+        _ = PositionGauge;
         Running[this] = true;
         try
         {
             using var timer = new PeriodicTimer(RefreshInterval, client.Options.TimeProvider);
             while (await timer.WaitForNextTickAsync(ct).ConfigureAwait(false))
             {
-                if (!Instruments.Lag.Enabled) continue;
+                if (!LagGauge.Enabled) continue;
 
                 // After a failure the gauge keeps the last known end offset.
                 var led = flow.Owned.Values.Where(p => flow.HasPosition(p) && client.Metadata.View.TryGetLeader(p.Id.Name, out _));

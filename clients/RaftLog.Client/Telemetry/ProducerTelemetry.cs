@@ -13,6 +13,10 @@ internal static class ProducerTelemetry
     /// <summary>Starts a span for an enqueued record. It only provides the trace context, because the result may never be awaited.</summary>
     internal static Activity? BeginCreate(string topic, string clientId) => Begin("create", topic, clientId);
 
+    /// <summary>Adds the trace headers of a span, or of the current span if it is null.</summary>
+    internal static RecordOptions WithTraceContext(in RecordOptions options, Activity? span) =>
+        options with { Headers = TraceContext.AddTo(options.Headers, span) };
+
     /// <summary>Tags a span with the record's partition and offset.</summary>
     internal static void Tell(this Activity? span, in RecordMetadata written) =>
         span?.SetTag("messaging.destination.partition.id", $"{written.Partition}").SetTag("messaging.kafka.offset", written.Offset);

@@ -8,16 +8,16 @@ namespace RaftLog.Client.Telemetry;
 internal static class TraceContext
 {
     /// <summary>Adds trace headers to a record, unless it already has them.</summary>
-    /// <param name="options">The record's options.</param>
+    /// <param name="existing">The record's headers, which are not modified.</param>
     /// <param name="span">The span to propagate; null for the current span, if any.</param>
-    internal static RecordOptions AddTo(in RecordOptions options, Activity? span)
+    internal static IReadOnlyList<RecordHeader>? AddTo(IReadOnlyList<RecordHeader>? existing, Activity? span)
     {
         span ??= Activity.Current;
-        if (span is null || Of(options.Headers ?? []) != default) return options;
-        List<RecordHeader> headers = [.. options.Headers ?? []];
+        if (span is null || Of(existing ?? []) != default) return existing;
+        List<RecordHeader> headers = [.. existing ?? []];
         DistributedContextPropagator.Current.Inject(
             span, headers, static (carrier, name, value) => ((List<RecordHeader>)carrier!).Add(new RecordHeader(name, Encoding.UTF8.GetBytes(value)))); // from above
-        return options with { Headers = headers };
+        return headers;
     }
 
     /// <summary>Extracts a record's trace context. Returns the default value if the context is missing or malformed.</summary>
