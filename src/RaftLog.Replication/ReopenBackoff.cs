@@ -16,6 +16,6 @@ internal sealed class ReopenBackoff(TimeProvider time)
         var now = time.GetTimestamp();
         var failures = _last.AddOrUpdate(
             replica, (1, now), (_, last) => (time.GetElapsedTime(last.At, now) > Longest * 2 ? 1 : last.Failures + 1, now)).Failures;
-        return TimeSpan.FromSeconds(Math.Min(1L << Math.Min(failures, 30), (long)Longest.TotalSeconds));
+        return ExponentialBackoff.Delay(TimeSpan.FromSeconds(2), Longest, failures);
     }
 }

@@ -77,7 +77,7 @@ public sealed class BatchHandlerTests
             static o => (o.Topics, o.AttemptsMax) = (["orders", "returns"], 1),
             Short);
         await Waiting.UntilAsync(async () =>
-            (await application.CheckHealthAsync()).Description!.StartsWith("Batches: orders-0 waits at offset 1", StringComparison.Ordinal));
+            (await application.CheckHealthAsync()).Description!.StartsWith("Batches: orders-0 is stalled at offset 1", StringComparison.Ordinal));
 
         await broker.SendAsync("orders", "c");
         await broker.SendAsync("returns", "y");

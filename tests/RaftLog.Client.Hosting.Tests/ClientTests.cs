@@ -81,9 +81,9 @@ public sealed class ClientTests
         Assert.Equal(
             [
                 "RaftLog:BootstrapServer: unknown key. Did you mean BootstrapServers?",
-                "RaftLog:Colour: unknown key. There are ClientId, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
-                "RaftLog:RequestTimeout: '30' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.",
-                "RaftLog:Sasl:Mechanism: 'Scram' is no mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
+                "RaftLog:Colour: unknown key. Valid keys: ClientId, ConnectTimeout, ConnectionIdleMax, TcpKeepAlive, RequestTimeout, CallTimeout, RetryBackoff, RetryBackoffMax, MetadataAgeMax, MemoryBytesMax, BootstrapServers, Tls, Sasl.",
+                "RaftLog:RequestTimeout: '30' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.",
+                "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",
             ],
             refusal.Failures.Order());
@@ -91,20 +91,20 @@ public sealed class ClientTests
     }
 
     [Theory]
-    [InlineData("""{ "Tls": "false" }""", "RaftLog:Tls: a plain value has no meaning here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Tls": null }""", "RaftLog:Tls: null or {} has no meaning here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Tls": {} }""", "RaftLog:Tls: null or {} has no meaning here. Write RaftLog:Tls:Enabled, which is true or false.")]
-    [InlineData("""{ "Sasl": "Plain" }""", "RaftLog:Sasl: a plain value has no meaning here. Write RaftLog:Sasl:Mechanism and the keys that it needs.")]
-    [InlineData("""{ "Sasl": { "Extensions": "tenant=7" } }""", "RaftLog:Sasl:Extensions: a plain value has no meaning here. Write RaftLog:Sasl:Extensions:name, with the value that the broker is told.")]
+    [InlineData("""{ "Tls": "false" }""", "RaftLog:Tls: a plain value is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
+    [InlineData("""{ "Tls": null }""", "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
+    [InlineData("""{ "Tls": {} }""", "RaftLog:Tls: null or {} is not valid here. Write RaftLog:Tls:Enabled, which is true or false.")]
+    [InlineData("""{ "Sasl": "Plain" }""", "RaftLog:Sasl: a plain value is not valid here. Write RaftLog:Sasl:Mechanism and the keys that it needs.")]
+    [InlineData("""{ "Sasl": { "Extensions": "tenant=7" } }""", "RaftLog:Sasl:Extensions: a plain value is not valid here. Write RaftLog:Sasl:Extensions:name, with the value to send to the broker.")]
     [InlineData("""{ "Sasl": { "Extensions": { "tenant": null } } }""", "RaftLog:Sasl:Extensions:tenant: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "Sasl": { "Mechanism": 2 } }""", "RaftLog:Sasl:Mechanism: '2' is no mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.")]
+    [InlineData("""{ "Sasl": { "Mechanism": 2 } }""", "RaftLog:Sasl:Mechanism: '2' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.")]
     [InlineData("""{ "ClientId": null }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "ClientId": "" }""", "RaftLog:ClientId: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "ClientId": ["a", "b"] }""", "RaftLog:ClientId: takes one value, and has a list or keys.")]
-    [InlineData("""{ "CallTimeout": "24:00:00" }""", "RaftLog:CallTimeout: '24:00:00' is no time span. Write [days.]hours:minutes:seconds, as in 00:00:30.")]
+    [InlineData("""{ "ClientId": ["a", "b"] }""", "RaftLog:ClientId: expected a single value, found a list or a section.")]
+    [InlineData("""{ "CallTimeout": "24:00:00" }""", "RaftLog:CallTimeout: '24:00:00' is not a time span. Write [days.]hours:minutes:seconds, as in 00:00:30.")]
     [InlineData("""{ "BootstrapServers": null }""", "RaftLog:BootstrapServers: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "BootstrapServers": ["node1", ""] }""", "RaftLog:BootstrapServers:1: has no value. Write one, or leave the key out.")]
-    [InlineData("""{ "BootstrapServers": { "node1": 9092 } }""", "RaftLog:BootstrapServers: must be either a text or a list of texts. Write node1:9092,node2:9092.")]
+    [InlineData("""{ "BootstrapServers": { "node1": 9092 } }""", "RaftLog:BootstrapServers: must be a string or a list of strings. Write node1:9092,node2:9092.")]
     public async Task What_has_no_meaning_in_its_place_ends_the_start(string section, string fault)
     {
         var builder = Application([]);
@@ -135,7 +135,7 @@ public sealed class ClientTests
         Assert.Equal("ca.pem", options.Tls?.CaFile);
         Assert.Equal(
             Enumerable.Repeat(
-                "RaftLog:Tls: null or {} changes nothing, and what earlier sources of the configuration set there still counts. Write RaftLog:Tls:Enabled, which is true or false",
+                "RaftLog:Tls: null or {} has no effect: values from earlier configuration sources still apply. Write RaftLog:Tls:Enabled, which is true or false",
                 warnings),
             logs.Of(LogLevel.Warning));
     }
@@ -183,7 +183,7 @@ public sealed class ClientTests
 
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.StartsWith("AddProducer<String, Uri>: There is no default format for Uri: set ValueSerializer", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith("AddProducer<String, Uri>: There is no default serde for Uri: set ValueSerializer", refusal.Message, StringComparison.Ordinal);
     }
 
     private static HostApplicationBuilder Application(Dictionary<string, string?> configuration)

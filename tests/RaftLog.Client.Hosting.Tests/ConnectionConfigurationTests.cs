@@ -51,9 +51,9 @@ public sealed class ConnectionConfigurationTests
 
     [Theory]
     [InlineData("""{ "Tls": { "CaStore": "Root" } }""",
-        "RaftLog:Tls:CaStore: a plain value has no meaning here. Write RaftLog:Tls:CaStore:Thumbprint or Subject.")]
+        "RaftLog:Tls:CaStore: a plain value is not valid here. Write RaftLog:Tls:CaStore:Thumbprint or Subject.")]
     [InlineData("""{ "Tls": { "CaStore": { "Location": 2 } } }""",
-        "RaftLog:Tls:CaStore:Location: '2' is no store location. Write one of CurrentUser, LocalMachine.")]
+        "RaftLog:Tls:CaStore:Location: '2' is not a valid store location. Write one of CurrentUser, LocalMachine.")]
     [InlineData("""{ "Tls": { "CaFile": "ca.pem", "CaPem": "text" } }""", "RaftLog: Tls.CaFile and Tls.CaPem each set the trusted CAs: keep only one.")]
     [InlineData("""{ "Sasl": { "Oidc": { "ClientSecrt": "hush" } } }""", "RaftLog:Sasl:Oidc:ClientSecrt: unknown key. Did you mean ClientSecret?")]
     [InlineData("""{ "Sasl": { "Oidc": { "TokenEndpoint": "hush" } } }""", "RaftLog:Sasl:Oidc:TokenEndpoint: is not an absolute URL. Write https://host/path.")]

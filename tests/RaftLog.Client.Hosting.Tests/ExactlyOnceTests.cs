@@ -93,7 +93,7 @@ public sealed class ExactlyOnceTests
         });
 
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()) is { Status: HealthStatus.Unhealthy, Description: { } text }
-            && text.Contains("orders-0 waits at offset 0", StringComparison.Ordinal));
+            && text.Contains("orders-0 is stalled at offset 0", StringComparison.Ordinal));
         Assert.InRange(journal.Values.Length, 1, Records / 2);
         await client.Admin.AlterTopicConfigAsync("attachments", new Dictionary<string, string?> { ["max.message.bytes"] = "3000000" }, Cancel);
 

@@ -120,7 +120,7 @@ public sealed class HandlerTests
             broker.BootstrapServers, first.Write, static o => (o.DeadLetterTopic, o.UnreadableMax, o.ValueDeserializer) = ("orders.dlq", 5, new Digits())))
         {
             await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
-            Assert.Contains("which cannot be deserialized, like all before it", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
+            Assert.Contains("which cannot be deserialized, like every record before it", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
         }
 
         await using (await Application.StartAsync(broker.BootstrapServers, second.Write)) await second.HasAsync(values[5..]);
@@ -137,7 +137,7 @@ public sealed class HandlerTests
         await using var application = await Application.StartAsync(broker.BootstrapServers, journal.Write, static o => o.Topics = ["ordres"]);
 
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Degraded);
-        Assert.Equal("Work: there is no topic ordres", (await application.CheckHealthAsync()).Description);
+        Assert.Equal("Work: missing topic ordres", (await application.CheckHealthAsync()).Description);
 
         await broker.CreateTopicAsync("ordres", cancellationToken: Cancel);
         await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Healthy);
@@ -151,7 +151,7 @@ public sealed class HandlerTests
         await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write, static o => o.DeadLetterTopic = "orders.dql", log: log);
 
         await Waiting.UntilAsync(() => log.Has(
-            "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a record that fails will keep others waiting"));
+            "Warning: Work: dead-letter topic orders.dql does not exist. Unless a broker creates it, a failing record will block later records"));
         Assert.Equal(HealthStatus.Healthy, (await application.CheckHealthAsync()).Status);
     }
 
@@ -187,7 +187,7 @@ public sealed class HandlerTests
         await using (var application = await Application.StartAsync(broker.BootstrapServers, (r, ct) => Work(first, r, ct), WithDeadLetters))
         {
             await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Status == HealthStatus.Unhealthy);
-            Assert.StartsWith("Work: orders-0 waits at offset 0, which cannot be written to orders.dlq: ", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
+            Assert.StartsWith("Work: orders-0 is stalled at offset 0, which cannot be written to orders.dlq: ", (await application.CheckHealthAsync()).Description, StringComparison.Ordinal);
         }
 
         Assert.Empty(first.Values);
@@ -219,7 +219,7 @@ public sealed class HandlerTests
         Volatile.Write(ref isMended, true);
         await journal.HasAsync("good");
 
-        Assert.Matches("^Work: orders-0 waits at offset 0, which failed [0-9]+ times: no sum$", sick.Description);
+        Assert.Matches("^Work: orders-0 is stalled at offset 0, which failed [0-9]+ times: no sum$", sick.Description);
         Assert.Equal(["bad", "good"], journal.Values);
         Assert.Equal(HealthStatus.Healthy, (await application.CheckHealthAsync()).Status);
     }
@@ -247,8 +247,8 @@ public sealed class HandlerTests
         using var host = builder.Build();
         var orphan = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("AddHandler<Work, String, String>: GroupId is empty: name the group that keeps the offsets.", nameless.Message);
-        Assert.Equal("AddHandler<Work, String, String>: DeadLetterTopic is orders, which is one of Topics: a record that fails would come back for ever.", looping.Message);
+        Assert.Equal("AddHandler<Work, String, String>: GroupId is empty: set it to the consumer group's id.", nameless.Message);
+        Assert.Equal("AddHandler<Work, String, String>: DeadLetterTopic is orders, which is one of Topics: a failing record would be redelivered forever.", looping.Message);
         Assert.Contains("Unable to resolve service", orphan.Message, StringComparison.Ordinal);
     }
 
@@ -263,7 +263,7 @@ public sealed class HandlerTests
 
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Forwarding asks for a Producer<String, String>, and there is none. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().", refusal.Message);
+        Assert.Equal("Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().", refusal.Message);
     }
 
     private static async Task<EmbeddedBroker> StartBrokerAsync(params string[] values)

@@ -165,7 +165,7 @@ public sealed class HandlerTroubleTests
         await failed.Task.WaitAsync(Cancel);
 
         broker.Faults.FailNext("Fetch", "TOPIC_AUTHORIZATION_FAILED"); // which ends the reading at once
-        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("no records come", StringComparison.Ordinal));
+        await Waiting.UntilAsync(async () => (await application.CheckHealthAsync()).Description!.Contains("consuming failed", StringComparison.Ordinal));
         await broker.SendAsync("orders", "good");
 
         await journal.HasAsync("good");

@@ -49,7 +49,7 @@ public sealed class ProducerTests
         await ((IAsyncDisposable)host).DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1), Cancel);
 
         Assert.StartsWith(
-            "3 records were enqueued and are not delivered, and their producer is disposed. The first failure: Sending to orders-0 failed",
+            "3 enqueued records were not delivered before the producer was disposed. First failure: Sending to orders-0 failed",
             Assert.Single(logs.Of(LogLevel.Error)),
             StringComparison.Ordinal);
     }

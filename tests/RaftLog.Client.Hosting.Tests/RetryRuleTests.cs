@@ -109,7 +109,7 @@ public sealed class RetryRuleTests
             static o => (o.ValueDeserializer, o.UnreadableMax, o.RetryRules) = (new PickyDeserializer(), 1, [RetryRule.Skip<FormatException>()]));
 
         await Waiting.UntilAsync(async () =>
-            (await application.CheckHealthAsync()).Description!.Contains("waits at offset 1, which cannot be deserialized", StringComparison.Ordinal));
+            (await application.CheckHealthAsync()).Description!.Contains("is stalled at offset 1, which cannot be deserialized", StringComparison.Ordinal));
 
         Assert.Empty(journal.Values);
     }

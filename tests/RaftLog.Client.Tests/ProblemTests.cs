@@ -14,7 +14,7 @@ public class ProblemTests
         Assert.All([Problem.OfBrokers(expired, restarting), Problem.OfBrokers(restarting, expired)], static p =>
         {
             Assert.True(p.IsRetriable);
-            Assert.Equal(("b:2", "It refused. And at a:1: Its certificate is not valid. Renew it."), (p.Where, p.Detail));
+            Assert.Equal(("b:2", "It refused. Also failed at a:1: Its certificate is not valid. Renew it."), (p.Where, p.Detail));
         });
         Assert.False(Problem.OfBrokers(expired, expired).IsRetriable);
     }

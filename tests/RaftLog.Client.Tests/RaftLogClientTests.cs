@@ -95,7 +95,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => connecting);
 
-        Assert.Contains(": It accepted the connection, and did not answer on it within 10 s.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(": The broker accepted the connection but did not respond within 10 s.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.NetworkException, failure.ErrorCode);
     }
 
@@ -128,7 +128,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         await client.DisposeAsync();
 
         var late = await Assert.ThrowsAsync<ObjectDisposedException>(() => producer.SendAsync("t", "k", "v", ct: Ct).AsTask());
-        Assert.StartsWith("It was disposed, or the RaftLogClient that made it.", late.Message, StringComparison.Ordinal);
+        Assert.StartsWith("This object, or the RaftLogClient that created it, was disposed.", late.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => client.ConnectAsync(Ct));
         Assert.Throws<ObjectDisposedException>(() => client.CreateReader<string, string>("t"));
     }

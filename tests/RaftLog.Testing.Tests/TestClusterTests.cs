@@ -36,7 +36,7 @@ public sealed class TestClusterTests
 
         Assert.StartsWith("There is no topic 'ordres'.", topic.Message, StringComparison.Ordinal);
         Assert.StartsWith("Topic 'orders' has 1 partitions, counted from 0.", partition.Message, StringComparison.Ordinal);
-        Assert.StartsWith("Brokers have the numbers 1 to 1.", broker.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Broker ids range from 1 to 1.", broker.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ billed two teas
 not billed after 3 attempts: a unicorn. Unicorns have no price.
 END
 shows "exactly-once" dotnet "$(sample exactly-once ExactlyOnce)" "$servers" <<'END'
-The till is out of paper. What is not committed comes again.
+The till is out of paper. Uncommitted records will be redelivered.
 receipt 1: one coffee, attempt 2
 receipt 2: two teas, attempt 2
 END

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
 using RaftLog.PeerProtocol.Handshake;
+using RaftLog.Primitives;
 
 namespace RaftLog.PeerProtocol.Connections;
 
@@ -227,8 +228,7 @@ internal sealed class OutboundLane : IAsyncDisposable
 
     private async Task BackOffAsync()
     {
-        var delay = _context.Options.ReconnectDelayMin * Math.Pow(2, Math.Min(_failures - 1, 16));
-        if (delay > _context.Options.ReconnectDelayMax) delay = _context.Options.ReconnectDelayMax;
+        var delay = ExponentialBackoff.Delay(_context.Options.ReconnectDelayMin, _context.Options.ReconnectDelayMax, _failures);
 
         // Up to 50% jitter, so that the brokers do not all reconnect to a restarted broker at once.
 #pragma warning disable CA5394 // Not a secret.

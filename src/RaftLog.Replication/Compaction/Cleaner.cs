@@ -13,8 +13,8 @@ namespace RaftLog.Replication.Compaction;
 /// </summary>
 public sealed class Cleaner : IIoJob
 {
-    /// <summary>The backoff after a failed pass starts at one second and doubles at most this many times.</summary>
-    private const int PauseDoublingsMax = 9;
+    /// <summary>The backoff after a failed pass starts at one second and doubles up to this limit.</summary>
+    private const int BackoffSecondsMax = 512;
 
     /// <summary>A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.</summary>
     private const double NapSecondsMax = 1;
@@ -225,7 +225,7 @@ public sealed class Cleaner : IIoJob
         pass?.Dispose();
     }
 
-    private static TimeSpan PauseAfter(int failures) => TimeSpan.FromSeconds(1 << Math.Min(failures - 1, PauseDoublingsMax));
+    private static TimeSpan PauseAfter(int failures) => ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
 
     private sealed record Work(PartitionCompaction Owner, CompactionPass Pass, long KeyMapBytes, long Began);
 }

@@ -1,3 +1,4 @@
+using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
@@ -11,8 +12,8 @@ namespace RaftLog.Replication.Repair;
 /// </summary>
 internal sealed class RangeRepair(RaftReplica replica, ReplicationServices services)
 {
-    /// <summary>The backoff after a failed attempt starts at one second, and doubles this many times.</summary>
-    private const int BackoffDoublingsMax = 5;
+    /// <summary>The backoff after a failed attempt starts at one second, and doubles up to this limit.</summary>
+    private const int BackoffSecondsMax = 32;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -189,7 +190,8 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     private bool IsDue(CorruptSegment segment) =>
-        segment.Failures == 0 || services.Time.GetElapsedTime(segment.FailedAt) >= TimeSpan.FromSeconds(1 << Math.Min(segment.Failures - 1, BackoffDoublingsMax));
+        segment.Failures == 0 || services.Time.GetElapsedTime(segment.FailedAt)
+            >= ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), segment.Failures);
 
     private void Remove(CorruptSegment segment)
     {

@@ -33,7 +33,7 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
     internal TimeSpan Add(UnopenedPartition partition)
     {
         var failures = _partitions.TryGetValue(partition.Group, out var known) ? known.Failures + 1 : 1;
-        var pause = TimeSpan.FromSeconds(Math.Min(1 << Math.Min(failures - 1, 10), PauseSecondsMax));
+        var pause = ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(PauseSecondsMax), failures);
         _partitions[partition.Group] = (partition, failures, time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency));
         return pause;
     }

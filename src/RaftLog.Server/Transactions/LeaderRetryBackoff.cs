@@ -1,19 +1,18 @@
+using RaftLog.Primitives;
+
 namespace RaftLog.Server.Transactions;
 
 /// <summary>Exponential backoff for reaching a leader. The first delays suit a leadership transfer, and the maximum suits an election.</summary>
 internal sealed class LeaderRetryBackoff(TimeProvider time)
 {
-    private const int PauseMsMax = 200;
+    private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(4);
+    private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(200);
 
     private readonly long _started = time.GetTimestamp();
-    private int _pauseMs = 2;
+    private long _failures;
 
     /// <summary>The time since the first attempt began.</summary>
     internal TimeSpan Elapsed => time.GetElapsedTime(_started);
 
-    internal Task PauseAsync()
-    {
-        _pauseMs = Math.Min(2 * _pauseMs, PauseMsMax);
-        return Task.Delay(TimeSpan.FromMilliseconds(_pauseMs), time);
-    }
+    internal Task PauseAsync() => Task.Delay(ExponentialBackoff.Delay(FirstDelay, DelayMax, ++_failures), time);
 }

@@ -64,7 +64,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
 
         var seen = await Explained.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
         Assert.Equal("Broker 3 is disconnected from its peers, because a TLS certificate was rejected.", seen.Problem);
-        Assert.Contains("its certificate is refused: CN=stranger is not believed", seen.Evidence, StringComparison.Ordinal);
+        Assert.Contains("its certificate is refused: CN=stranger is not trusted", seen.Evidence, StringComparison.Ordinal);
         await giveUp.CancelAsync();
         await starting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }

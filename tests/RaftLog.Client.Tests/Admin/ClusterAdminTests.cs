@@ -67,7 +67,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeLogDirsAsync(77, Ct));
 
-        Assert.Contains("The cluster has no broker 77 that runs.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("The cluster has no running broker 77.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, (await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.UnregisterBrokerAsync(77, Ct))).ErrorCode);
     }
 

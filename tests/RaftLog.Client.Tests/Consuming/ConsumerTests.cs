@@ -315,7 +315,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
 
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(async () => await consumer.ReadAsync(Ct).FirstAsync(Ct));
 
-        Assert.Contains("Make another one", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("create another consumer", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -119,7 +119,7 @@ public abstract class ConsumerTroubleTests(BrokerUnderTest broker)
         await producer.SendAsync(topic, "k", "word", ct: Ct);
 
         Assert.Equal(4, (await reading).Value);
-        Assert.Equal([$"Group {topic}: topic {topic} does not exist. It is read when it does"], logs.Of(LogLevel.Warning));
+        Assert.Equal([$"Group {topic}: topic {topic} does not exist. It will be consumed once it is created"], logs.Of(LogLevel.Warning));
     }
 
     [Theory]
@@ -152,7 +152,7 @@ public abstract class ConsumerTroubleTests(BrokerUnderTest broker)
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => loner.CommitAsync(Ct));
 
         Assert.Equal(ErrorCode.UnknownMemberId, failure.ErrorCode);
-        Assert.EndsWith("a GroupId of its own.", failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith("a separate GroupId for a consumer with manually assigned Partitions.", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var flush = await Assert.ThrowsAsync<RaftLogException>(() => producer.FlushAsync(Ct));
 
         Assert.Equal(ErrorCode.MessageTooLarge, flush.ErrorCode);
-        Assert.EndsWith("That is the first of 3 records that were not delivered. To know which, await the Delivery of each.", flush.Message, StringComparison.Ordinal);
+        Assert.EndsWith("That is the first of 3 records that were not delivered. To identify them, await the Delivery of each.", flush.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         Assert.Equal(ErrorCode.NotLeaderOrFollower, failure.ErrorCode);
         Assert.True(failure.IsRetriable);
         Assert.StartsWith($"Sending to {topic}-0 failed at {broker.Door.Address} after ", failure.Message, StringComparison.Ordinal);
-        Assert.EndsWith("check that most of its replicas' brokers run.", failure.Message, StringComparison.Ordinal);
+        Assert.EndsWith("check that a majority of its replicas are online.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, (await next).Offset);
     }
 

@@ -112,7 +112,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await reader.ReadAsync(At(5000), ct: Ct).FirstAsync(Ct));
 
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
-        Assert.Contains("Partition 0 has no offset 5000", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Offset 5000 of partition 0 is out of range", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var failure = await Assert.ThrowsAsync<RaftLogException>(async () => await reader.ReadAsync(At(Records + 1), Position.End, Ct).ToListAsync(Ct));
 
         Assert.Equal(ErrorCode.OffsetOutOfRange, failure.ErrorCode);
-        Assert.Contains($"Partition 0 has no offset {Records + 1}", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"Offset {Records + 1} of partition 0 is out of range", failure.Message, StringComparison.Ordinal);
         Assert.Empty(await reader.ReadAsync(At(Records), Position.End, Ct).ToListAsync(Ct));
         Assert.Empty(await reader.ReadAsync(At(Records), At(7), Ct).ToListAsync(Ct));
     }

@@ -162,7 +162,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
         var (certificate, key) = _files.IssueEncrypted("own");
 
         await AssertFailsAsync(new() { CaPem = "BEGIN nothing" }, "Tls.CaPem: the PEM text cannot be used: it holds no certificate in PEM form.");
-        await AssertFailsAsync(new() { CaPem = Text(others.CaFile) }, "Set Tls.CaPem to the authority that issued it.");
+        await AssertFailsAsync(new() { CaPem = Text(others.CaFile) }, "Set Tls.CaPem to the CA that issued it.");
         await AssertFailsAsync(new() { CertificatePem = Text(certificate), KeyPem = Text(key) }, "the key is encrypted: set Tls.KeyPassword");
         await AssertFailsAsync(new() { CertificatePem = Text(certificate), KeyPem = Text(_files.Issue("other")) },
             "Tls.CertificatePem: the PEM text cannot be used");

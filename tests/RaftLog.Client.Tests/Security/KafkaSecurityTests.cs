@@ -80,7 +80,7 @@ public class KafkaSecurityTests(KafkaBroker broker)
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => secured.ConnectAsync(Ct));
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => plain.ConnectAsync(Ct));
 
-        Assert.Contains("its port may speak no TLS", tooMuch.Message, StringComparison.Ordinal);
+        Assert.Contains("the listener may not use TLS", tooMuch.Message, StringComparison.Ordinal);
         Assert.Contains("et Tls in the client's options", tooLittle.Message, StringComparison.Ordinal);
     }
 

@@ -53,7 +53,7 @@ public sealed class LoginListenerTests
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
-        Assert.Contains("Its port may ask for a login: then set Sasl in the client's options.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("If the listener requires SASL authentication, set Sasl in the client's options.", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

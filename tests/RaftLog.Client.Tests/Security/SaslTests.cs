@@ -79,7 +79,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
         Assert.Equal(ErrorCode.UnsupportedSaslMechanism, failure.ErrorCode);
-        Assert.Contains("It does not take PLAIN. It offers GSSAPI.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("The listener does not accept PLAIN. Enabled mechanisms: GSSAPI.", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -92,8 +92,8 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => open.ConnectAsync(Ct));
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => anonymous.ConnectAsync(Ct));
 
-        Assert.Contains("This port takes no SASL.", tooMuch.Message, StringComparison.Ordinal);
-        Assert.Contains("Its port may ask for a login: then set Sasl", tooLittle.Message, StringComparison.Ordinal);
+        Assert.Contains("This listener does not use SASL.", tooMuch.Message, StringComparison.Ordinal);
+        Assert.Contains("If the listener requires SASL authentication, set Sasl", tooLittle.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         token.SetResult(GuardedDoor.Token);
         await client.ConnectAsync(Ct);
 
-        Assert.Equal("Sasl.TokenProvider gave no token within 1 s.", failure.Problem.Detail);
+        Assert.Equal("Sasl.TokenProvider returned no token within 1 s.", failure.Problem.Detail);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
         var refusal = Assert.Throws<ArgumentException>(() => new RaftLogClient(options));
         Assert.Throws<ArgumentException>(() => new RaftLogClient(options with { Tls = new() { Enabled = false } }));
 
-        Assert.Contains("set Tls, or Sasl.AllowUnencryptedSecrets", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("set Tls, or set Sasl.AllowUnencryptedSecrets", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

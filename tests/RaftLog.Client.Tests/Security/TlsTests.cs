@@ -41,7 +41,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         await informed.ConnectAsync(Ct);
 
         Assert.False(failure.IsRetriable);
-        Assert.Contains("Its certificate is not for localhost, but for broker.example.", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("the broker's certificate is not for localhost, but for broker.example.", failure.Message, StringComparison.Ordinal);
         Assert.Contains("Tls.ServerName", failure.Message, StringComparison.Ordinal);
     }
 
@@ -58,9 +58,9 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         File.Copy(_files.CaFile, others.CaFile, overwrite: true);
         await client.ConnectAsync(Ct);
 
-        Assert.Contains("which is no authority in this machine's store.", byMachine.Message, StringComparison.Ordinal);
-        Assert.EndsWith("Set Tls.CaFile to the authority that issued it.", byMachine.Message, StringComparison.Ordinal);
-        Assert.Contains($"was not issued by the authority in {others.CaFile}", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("which is not a trusted CA in this machine's trust store.", byMachine.Message, StringComparison.Ordinal);
+        Assert.EndsWith("Set Tls.CaFile to the CA that issued it.", byMachine.Message, StringComparison.Ordinal);
+        Assert.Contains($"was not signed by the CA in {others.CaFile}", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
 
         Assert.Equal(ErrorCode.NetworkException, tooLittle.ErrorCode);
         Assert.Contains("et Tls in the client's options", tooLittle.Message, StringComparison.Ordinal);
-        Assert.Contains("its port may speak no TLS", tooMuch.Message, StringComparison.Ordinal);
+        Assert.Contains("the listener may not use TLS", tooMuch.Message, StringComparison.Ordinal);
     }
 
     private static RaftLogClient Connect(GuardedDoor door, TlsOptions tls) =>

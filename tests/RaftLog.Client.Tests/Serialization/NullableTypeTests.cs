@@ -41,7 +41,7 @@ public abstract class NullableTypeTests(BrokerUnderTest broker)
 
         var failure = Assert.Throws<ArgumentException>(() => client.CreateProducer<decimal?, string>());
 
-        Assert.StartsWith("There is no default format for Decimal?: set KeySerializer", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("There is no default serde for Decimal?: set KeySerializer", failure.Message, StringComparison.Ordinal);
     }
 
     private static async Task RoundTripAsync<T>(RaftLogClient client)

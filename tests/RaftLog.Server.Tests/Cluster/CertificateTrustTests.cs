@@ -108,9 +108,9 @@ public sealed class CertificateTrustTests : IDisposable
         using var late = new TestAuthority("late", daysLeft: -2);
 
         AssertRefused(ours.Issue("a", until: -1), ours, @"it expired on \d{4}-\d\d-\d\d \d\d:\d\d UTC; renew it$");
-        AssertRefused(ours.Issue("a", from: 1), ours, @"it is not valid before .* UTC, and this machine's clock says .* UTC; correct the clock or wait$");
-        AssertRefused(late.Issue("a"), late, @"the certificate of its authority CN=late expired on .*; renew it$");
-        AssertRefused(theirs.Issue("a"), ours, @"it leads to CN=theirs, which is no authority in .*a\.ca\. If that is an intermediate .*$");
+        AssertRefused(ours.Issue("a", from: 1), ours, @"it is not valid before .* UTC, and this machine's clock reads .* UTC; correct the clock or wait$");
+        AssertRefused(late.Issue("a"), late, @"the certificate of its CA CN=late expired on .*; renew it$");
+        AssertRefused(theirs.Issue("a"), ours, @"it chains to CN=theirs, which is not a trusted CA in .*a\.ca\. If that is an intermediate .*$");
         AssertRefused(ours.Issue("a", usages: [ServerOnly]), ours, @"its extended key usage does not allow both server and client authentication.*$");
 
         void AssertRefused((string, string) own, TestAuthority believed, string why)

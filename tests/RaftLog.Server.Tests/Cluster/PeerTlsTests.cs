@@ -38,7 +38,7 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.IsType<AuthenticationException>(accepting);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: CN=intruder is not believed: ", line, StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: CN=intruder is not trusted: ", line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +52,7 @@ public sealed class PeerTlsTests : IDisposable
 
         Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
-        Assert.StartsWith("tls: Rejected the certificate of localhost:1: CN=intruder is not believed: ", line, StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of localhost:1: CN=intruder is not trusted: ", line, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class PeerTlsTests : IDisposable
             acceptor.ForAccepting());
 
         Assert.IsType<AuthenticationException>(accepting);
-        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: it shows none", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.StartsWith("tls: Rejected the certificate of a connecting broker: no certificate was presented", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public sealed class PeerTlsTests : IDisposable
         var (_, accepting) = await ShakeHandsAsync(StrangerDialling(authority.Issue("late", until: -1)), acceptor.ForAccepting());
 
         Assert.IsType<AuthenticationException>(accepting);
-        Assert.Contains("CN=late is not believed", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Contains("CN=late is not trusted", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

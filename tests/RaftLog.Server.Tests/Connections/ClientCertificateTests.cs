@@ -78,7 +78,7 @@ public sealed class ClientCertificateTests : IDisposable
         }
 
         AssertSaid("on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require.");
-        AssertSaid("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not believed: it leads to CN=theirs, which is no authority in ");
+        AssertSaid("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in ");
         AssertSaid("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit.");
         AssertSaid("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }

@@ -193,10 +193,10 @@ public sealed class TlsListenerTests : IDisposable
         AssertRefused($"certificate: {files.Certificate}", $"4:7: listeners.0.tls.certificate: {files.Certificate} cannot be used: it holds no private key in PEM form");
         AssertRefused($"certificate: {files.Certificate}\n      key: {other.Key}", $"5:7: listeners.0.tls.key: {other.Key} cannot be used: it is not the key of the certificate in {files.Certificate}");
         AssertRefused($"certificate: {client.Certificate}\n      key: {client.Key}", $"4:7: listeners.0.tls.certificate: {client.Certificate} cannot be used: its extended key usage does not allow server authentication");
-        AssertRefused($"certificate: {java}", $"4:7: listeners.0.tls.certificate: {java} cannot be used: it is a keystore of Java's own kind; keytool -importkeystore ");
-        AssertRefused($"certificate: {store}", $"4:7: listeners.0.tls.certificate: {store} cannot be used: it needs a password; name a file with it in passwordFile");
+        AssertRefused($"certificate: {java}", $"4:7: listeners.0.tls.certificate: {java} cannot be used: it is a Java keystore (JKS); keytool -importkeystore ");
+        AssertRefused($"certificate: {store}", $"4:7: listeners.0.tls.certificate: {store} cannot be used: it needs a password; set passwordFile to a file that contains it");
         AssertRefused($"certificate: {store}\n      passwordFile: {wrong}", $"4:7: listeners.0.tls.certificate: {store} cannot be used: its password is not the one in passwordFile");
-        AssertRefused($"certificate: {store}\n      passwordFile: {wrong}\n      key: {files.Key}", $"6:7: listeners.0.tls.key: {files.Key} cannot be used: {store} is a PKCS#12 file and has the key; leave this one out");
+        AssertRefused($"certificate: {store}\n      passwordFile: {wrong}\n      key: {files.Key}", $"6:7: listeners.0.tls.key: {files.Key} cannot be used: {store} is a PKCS#12 file and already contains the key; remove this setting");
 
         string In(string name) => Path.Combine(_folder.Path, name);
 

@@ -98,7 +98,7 @@ public sealed class WithdrawnCertificateTests : IDisposable
 
         await client.AssertClosedAsync();
         await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken); // Kestrel ends an idle one after two
-        Assert.True(_log.Says($"its certificate is withdrawn. CN=billing is not believed: {_withdrawn} withdraws the certificate of CN=billing"), string.Join('\n', _log.Lines));
+        Assert.True(_log.Says($"its certificate is withdrawn. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"), string.Join('\n', _log.Lines));
     }
 
     [Fact]
@@ -129,10 +129,10 @@ public sealed class WithdrawnCertificateTests : IDisposable
     {
         var stolen = _ours.Issue("billing");
 
-        AssertRefused("01:02", "it holds something else than certificates and revocation lists in PEM form");
-        AssertRefused(stolen.Key, "it holds something else than certificates and revocation lists in PEM form");
-        AssertRefused($"{_partner.Pem}\n{stolen.Certificate[..100]}", "one of its PEM blocks is cut off or damaged");
-        AssertRefused(PemEncoding.WriteString("X509 CRL", [0x30, 0x03, 0x30, 0x01, 0x02]), "a revocation list in it is damaged");
+        AssertRefused("01:02", "it must contain only certificates and CRLs in PEM form");
+        AssertRefused(stolen.Key, "it must contain only certificates and CRLs in PEM form");
+        AssertRefused($"{_partner.Pem}\n{stolen.Certificate[..100]}", "one of its PEM blocks is truncated or corrupt");
+        AssertRefused(PemEncoding.WriteString("X509 CRL", [0x30, 0x03, 0x30, 0x01, 0x02]), "it contains a corrupt CRL");
 
         void AssertRefused(string text, string why)
         {

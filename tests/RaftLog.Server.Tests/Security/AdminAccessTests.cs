@@ -124,7 +124,7 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GetAsync(broker, "/metrics", certificate: _authority.Issue("prometheus"))).Status);
         using var theirs = new TestAuthority("theirs");
         await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus")));
-        Assert.True(_log.Says("to the admin endpoint. The client certificate was rejected: CN=prometheus is not believed"), string.Join('\n', _log.Lines));
+        Assert.True(_log.Says("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"), string.Join('\n', _log.Lines));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Security.Logins;
 
@@ -34,8 +35,7 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
         lock (_lock)
         {
             if (!_failures.TryGetValue(NetworkOf(address), out var known) || IsOver(known) || known.Count < FreeFailures) return TimeSpan.Zero;
-            var delay = FirstDelay * Math.Pow(2, Math.Min(known.Count - FreeFailures, 10));
-            return delay < DelayMax ? delay : DelayMax;
+            return ExponentialBackoff.Delay(FirstDelay, DelayMax, known.Count - FreeFailures + 1);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
 
 namespace RaftLog.Server.Security.Logins;
 
@@ -10,8 +11,7 @@ internal static class ScramKeys
     /// <summary>Derives a credential from a password. Takes a millisecond or more.</summary>
     internal static ScramCredential OfPassword(ScramMechanism mechanism, ReadOnlySpan<byte> password, ImmutableArray<byte> salt, int iterations)
     {
-        Span<byte> salted = stackalloc byte[ScramCredential.HashBytesOf(mechanism)];
-        Rfc2898DeriveBytes.Pbkdf2(password, salt.AsSpan(), salted, iterations, HashOf(mechanism));
+        var salted = ScramKeyDerivation.SaltPassword(HashOf(mechanism), password, salt.AsSpan(), iterations);
         var credential = OfSaltedPassword(mechanism, salted, salt, iterations);
         CryptographicOperations.ZeroMemory(salted);
         return credential;
@@ -20,9 +20,8 @@ internal static class ScramKeys
     /// <summary>Derives a credential from an already salted password, as sent in AlterUserScramCredentials.</summary>
     internal static ScramCredential OfSaltedPassword(ScramMechanism mechanism, ReadOnlySpan<byte> salted, ImmutableArray<byte> salt, int iterations)
     {
-        var clientKey = Hmac(mechanism, salted, "Client Key"u8);
-        var credential = new ScramCredential(
-            iterations, salt, [.. Hash(mechanism, clientKey)], [.. Hmac(mechanism, salted, "Server Key"u8)]);
+        var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(HashOf(mechanism), salted);
+        var credential = new ScramCredential(iterations, salt, [.. storedKey], [.. serverKey]);
         CryptographicOperations.ZeroMemory(clientKey);
         return credential;
     }
