@@ -205,111 +205,111 @@ public static class BrokerConfigs
     /// <summary>Kafka's variants of millisecond configs in minutes or hours. Their defaults match those of the millisecond configs.</summary>
     private static ConfigDefinition[] CoarserUnits() =>
     [
-        Int("log.retention.hours", 168, "As log.retention.ms, in hours; log.retention.ms and log.retention.minutes win over it."),
-        Int("log.retention.minutes", null, "As log.retention.ms, in minutes; log.retention.ms wins over it."),
-        Int("log.roll.hours", 168, "As log.roll.ms, in hours; log.roll.ms wins over it.", 1),
-        Int("log.roll.jitter.hours", 0, "As log.roll.jitter.ms, in hours; log.roll.jitter.ms wins over it.", 0),
-        Long("log.flush.scheduler.interval.ms", long.MaxValue, "Stored and reported; RaftLog flushes before it acknowledges.", 0),
+        Int("log.retention.hours", 168, "The retention time in hours. log.retention.ms and log.retention.minutes take precedence."),
+        Int("log.retention.minutes", null, "The retention time in minutes. log.retention.ms takes precedence."),
+        Int("log.roll.hours", 168, "The segment roll time in hours. log.roll.ms takes precedence.", 1),
+        Int("log.roll.jitter.hours", 0, "The segment roll jitter in hours. log.roll.jitter.ms takes precedence.", 0),
+        Long("log.flush.scheduler.interval.ms", long.MaxValue, "Kafka's flush check interval. Stored and reported only; raftlog.durability controls fsync.", 0),
     ];
 
     private static ConfigDefinition[] Identity() =>
     [
-        Int(NodeId, null, "The stable number of this broker.", 0),
-        Int(BrokerId, null, "The stable number of this broker; the older name of node.id.", 0),
+        Int(NodeId, null, "The node id of this broker.", 0),
+        Int(BrokerId, null, "The node id of this broker; the older name of node.id.", 0),
         Text(BrokerRack, null, "The rack or zone of this broker. The replicas of a new partition are spread across racks."),
-        Text("process.roles", "broker,controller", "What this process does; every RaftLog broker can do both."),
+        Text("process.roles", "broker,controller", "The roles of this process. Every RaftLog broker can be both broker and controller."),
         List(Listeners, "PLAINTEXT://127.0.0.1:9092", "The addresses this broker listens on for Kafka clients."),
-        List(AdvertisedListeners, null, "The addresses clients are told to connect to."),
+        List(AdvertisedListeners, null, "The addresses that this broker advertises to clients."),
         Text(ListenerSecurityProtocolMap,
             "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL", "The security protocol of each listener."),
-        Text("inter.broker.listener.name", null, "Brokers speak RaftLog's own peer protocol to each other; no Kafka listener is used."),
+        Text("inter.broker.listener.name", null, "Unused: brokers communicate over RaftLog's peer protocol, not over a Kafka listener."),
         Text("inter.broker.protocol.version", ClusterFeatures.MetadataVersionName,
-            "The Kafka release whose behaviour this broker shows, for tools that derive a version from it."),
-        List(LogDir, "data", "The data directory; log.dirs wins over it."),
+            "The Kafka release that this broker is compatible with, for tools that detect the version."),
+        List(LogDir, "data", "The data directory. log.dirs takes precedence."),
         List(LogDirs, null, "The data directories of this broker."),
-        Text(AuthorizerClassName, "", "The class that decides in Kafka as security.authorizer in broker.yaml has it decided here; empty when everybody may do everything."),
+        Text(AuthorizerClassName, "", "The Kafka authorizer class equivalent to security.authorizer in broker.yaml; empty when authorization is disabled."),
         List(SaslEnabledMechanisms, "", "The SASL mechanisms clients may authenticate with."),
         Text(SslClientAuth, "none", "Whether clients must present a certificate.", "required", "requested", "none"),
     ];
 
     private static ConfigDefinition[] Topics() =>
     [
-        Boolean(AutoCreateTopicsEnable, true, "Whether asking for an unknown topic's metadata creates it."),
+        Boolean(AutoCreateTopicsEnable, true, "Whether a metadata request for an unknown topic creates the topic."),
         Boolean(DeleteTopicEnable, true, "Whether topics can be deleted."),
-        Int(NumPartitions, 1, "How many partitions a new topic gets when the request leaves it to the broker.", 1),
-        Int(DefaultReplicationFactor, 1, "How many replicas a new topic gets when the request leaves it to the broker.", 1, short.MaxValue),
-        Boolean("auto.leader.rebalance.enable", true, "Whether leadership moves back to preferred replicas by itself."),
-        Long(LogRetentionCheckIntervalMs, 300_000, "How often segments that may go by age or size are looked for, in ms; at most once a second.", 1),
+        Int(NumPartitions, 1, "The default number of partitions for a new topic.", 1),
+        Int(DefaultReplicationFactor, 1, "The default replication factor for a new topic.", 1, short.MaxValue),
+        Boolean("auto.leader.rebalance.enable", true, "Whether leadership returns to preferred replicas automatically."),
+        Long(LogRetentionCheckIntervalMs, 300_000, "The interval between retention checks, in ms. The effective minimum is one second.", 1),
     ];
 
     private static ConfigDefinition[] Cleaner() =>
     [
-        Long(LogCleanerBackoffMs, 15_000, "How often leaders look for something to compact, in ms; at most once a second.", 0).Dynamic(),
-        Long(LogCleanerDedupeBufferSize, 134_217_728, "The most memory that compaction takes for keys, in bytes; it counts as 1 MiB at least and 2 GiB at most.").Dynamic(),
-        Double(LogCleanerIoMaxBytesPerSecond, "1.7976931348623157E308", "Bytes per second that compaction reads and writes at most, together; 0 or less for no limit.").Dynamic(),
-        Int(LogCleanerThreads, 1, "0 pauses compaction on a broker. With any other number, it compacts one log at a time.", 0).Dynamic(),
+        Long(LogCleanerBackoffMs, 15_000, "The interval at which leaders check for logs to compact, in ms. The effective minimum is one second.", 0).Dynamic(),
+        Long(LogCleanerDedupeBufferSize, 134_217_728, "The memory limit for compaction's key map, in bytes; clamped to between 1 MiB and 2 GiB.").Dynamic(),
+        Double(LogCleanerIoMaxBytesPerSecond, "1.7976931348623157E308", "Throttles compaction's combined reads and writes, in bytes per second; 0 or less for no limit.").Dynamic(),
+        Int(LogCleanerThreads, 1, "0 pauses compaction on a broker. With any other value, the broker compacts one log at a time.", 0).Dynamic(),
     ];
 
     private static ConfigDefinition[] Limits() =>
     [
-        Int(SocketRequestMaxBytes, 104_857_600, "The largest request taken from a client, in bytes.", 1),
-        Int(FetchMaxBytes, 57_671_680, "The most bytes one fetch response carries, whatever the consumer asks for.", 1024),
+        Int(SocketRequestMaxBytes, 104_857_600, "The maximum size of a client request, in bytes.", 1),
+        Int(FetchMaxBytes, 57_671_680, "The maximum size of a fetch response, in bytes, even if the consumer requests more.", 1024),
         Long(ConnectionsMaxIdleMs, 600_000, "How long a connection may be idle before the broker closes it, in ms."),
-        Long("connections.max.reauth.ms", 0, "How long a SASL session lives before it must authenticate again, in ms; 0 for ever."),
-        Int(MaxConnections, int.MaxValue, "How many connections the broker takes at once. Those that are open stay when it is lowered.", 0).Dynamic(ConnectionsMin),
-        Int(MaxConnectionsPerIp, int.MaxValue, "How many connections the broker takes at once from one address. Those that are open stay when it is lowered.", 0).Dynamic(ConnectionsMin),
-        Int(MaxIncrementalFetchSessionCacheSlots, 1000, "How many incremental fetch sessions are kept.", 0),
-        Int("request.timeout.ms", 30_000, "How long the broker waits for another one, in ms."),
+        Long("connections.max.reauth.ms", 0, "The SASL session lifetime after which a client must re-authenticate, in ms; 0 for no limit."),
+        Int(MaxConnections, int.MaxValue, "The maximum number of connections to the broker. Lowering it does not close existing connections.", 0).Dynamic(ConnectionsMin),
+        Int(MaxConnectionsPerIp, int.MaxValue, "The maximum number of connections from one IP address. Lowering it does not close existing connections.", 0).Dynamic(ConnectionsMin),
+        Int(MaxIncrementalFetchSessionCacheSlots, 1000, "The maximum number of cached incremental fetch sessions.", 0),
+        Int("request.timeout.ms", 30_000, "The timeout for inter-broker requests, in ms."),
     ];
 
     private static ConfigDefinition[] Coordinators() =>
     [
         Int(OffsetsRetentionMinutes, 10_080, "How long committed offsets of an empty group are kept, in minutes.", 1),
-        Long(OffsetsRetentionCheckIntervalMs, 600_000, "How often expired offsets are looked for, in ms.", 1),
-        Int(OffsetMetadataMaxBytes, 4096, "The most metadata a committed offset may carry, in bytes."),
-        Int(OffsetsTopicNumPartitions, 50, "How many partitions __consumer_offsets is created with.", 1),
-        Short(OffsetsTopicReplicationFactor, 3, "How many replicas __consumer_offsets gets, at most one per seed broker.", 1),
-        Int(OffsetsTopicSegmentBytes, 104_857_600, "The segment size of __consumer_offsets. More than 4 MiB counts as 4 MiB.", 1024),
-        Int(GroupMinSessionTimeoutMs, 6000, "The shortest session timeout a consumer may ask for, in ms."),
-        Int(GroupMaxSessionTimeoutMs, 1_800_000, "The longest session timeout a consumer may ask for, in ms."),
-        Int(GroupInitialRebalanceDelayMs, 3000, "How long a new group waits for further members, in ms; by default 3000 in a cluster and 0 on a broker that is alone."),
-        Int(GroupMaxSize, int.MaxValue, "How many members a group may have.", 1),
-        Int(TransactionStateLogNumPartitions, 50, "How many partitions __transaction_state is created with.", 1),
-        Short(TransactionStateLogReplicationFactor, 3, "How many replicas __transaction_state gets, at most one per seed broker.", 1),
-        Int("transaction.state.log.min.isr", 2, "Kafka's min.insync.replicas of __transaction_state; here a majority always counts.", 1),
-        Int(TransactionStateLogSegmentBytes, 104_857_600, "The segment size of __transaction_state. More than 4 MiB counts as 4 MiB.", 1024),
-        Int(TransactionMaxTimeoutMs, 900_000, "The longest transaction timeout a producer may ask for, in ms.", 1),
-        Int(TransactionalIdExpirationMs, 604_800_000, "How long an unused transactional id is remembered, in ms.", 1),
-        Int(TransactionalIdExpiryCheckMs, 3_600_000, "How often unused transactional ids are looked for, in ms.", 1),
-        Int("transaction.abort.timed.out.transaction.cleanup.interval.ms", 10_000, "How often Kafka looks for timed-out transactions; here each has its own timer.", 1),
-        Int(ProducerIdExpirationMs, 86_400_000, "How long a partition remembers an idle idempotent producer, in ms.", 1).Dynamic(),
+        Long(OffsetsRetentionCheckIntervalMs, 600_000, "The interval between checks for expired offsets, in ms.", 1),
+        Int(OffsetMetadataMaxBytes, 4096, "The maximum size of a committed offset's metadata, in bytes."),
+        Int(OffsetsTopicNumPartitions, 50, "The number of partitions that __consumer_offsets is created with.", 1),
+        Short(OffsetsTopicReplicationFactor, 3, "The replication factor of __consumer_offsets, capped at the number of seed brokers.", 1),
+        Int(OffsetsTopicSegmentBytes, 104_857_600, "The segment size of __consumer_offsets, capped at 4 MiB.", 1024),
+        Int(GroupMinSessionTimeoutMs, 6000, "The minimum session timeout that a consumer may request, in ms."),
+        Int(GroupMaxSessionTimeoutMs, 1_800_000, "The maximum session timeout that a consumer may request, in ms."),
+        Int(GroupInitialRebalanceDelayMs, 3000, "The time a new group waits for more members before its first rebalance, in ms; by default 3000 in a cluster and 0 on a single broker."),
+        Int(GroupMaxSize, int.MaxValue, "The maximum number of members in a group.", 1),
+        Int(TransactionStateLogNumPartitions, 50, "The number of partitions that __transaction_state is created with.", 1),
+        Short(TransactionStateLogReplicationFactor, 3, "The replication factor of __transaction_state, capped at the number of seed brokers.", 1),
+        Int("transaction.state.log.min.isr", 2, "Kafka's min.insync.replicas for __transaction_state. RaftLog always requires a majority instead.", 1),
+        Int(TransactionStateLogSegmentBytes, 104_857_600, "The segment size of __transaction_state, capped at 4 MiB.", 1024),
+        Int(TransactionMaxTimeoutMs, 900_000, "The maximum transaction timeout that a producer may request, in ms.", 1),
+        Int(TransactionalIdExpirationMs, 604_800_000, "The time after which an unused transactional id expires, in ms.", 1),
+        Int(TransactionalIdExpiryCheckMs, 3_600_000, "The interval between checks for expired transactional ids, in ms.", 1),
+        Int("transaction.abort.timed.out.transaction.cleanup.interval.ms", 10_000, "Kafka's check interval for timed-out transactions. RaftLog uses a timer per transaction instead.", 1),
+        Int(ProducerIdExpirationMs, 86_400_000, "The time after which a partition expires an idle producer id, in ms.", 1).Dynamic(),
     ];
 
     private static ConfigDefinition[] ConsumerGroups() =>
     [
-        List(GroupConsumerAssignors, "uniform,range", "The assignors consumers may ask for; the first is for those who ask for none.", "uniform", "range"),
-        Int(GroupConsumerHeartbeatIntervalMs, 5000, "How often members of the consumer protocol come, in ms.", 1),
-        Int(GroupConsumerMaxHeartbeatIntervalMs, 15_000, "The most group.consumer.heartbeat.interval.ms counts for, in ms.", 1),
-        Int(GroupConsumerMaxSessionTimeoutMs, 60_000, "The most group.consumer.session.timeout.ms counts for, in ms.", 1),
-        Int(GroupConsumerMaxSize, int.MaxValue, "How many members a group of the consumer protocol may have.", 1),
+        List(GroupConsumerAssignors, "uniform,range", "The server-side assignors that consumers may request. The first is the default.", "uniform", "range"),
+        Int(GroupConsumerHeartbeatIntervalMs, 5000, "The heartbeat interval for members that use the consumer protocol (KIP-848), in ms.", 1),
+        Int(GroupConsumerMaxHeartbeatIntervalMs, 15_000, "The upper bound for group.consumer.heartbeat.interval.ms, in ms.", 1),
+        Int(GroupConsumerMaxSessionTimeoutMs, 60_000, "The upper bound for group.consumer.session.timeout.ms, in ms.", 1),
+        Int(GroupConsumerMaxSize, int.MaxValue, "The maximum number of members in a group that uses the consumer protocol (KIP-848).", 1),
         Text(GroupConsumerMigrationPolicy, "bidirectional",
-            "Whether groups change between the classic and the consumer protocol as their members do.",
+            "Whether groups migrate online between the classic and consumer protocols, and in which direction.",
             "disabled", "upgrade", "downgrade", "bidirectional"),
-        Int(GroupConsumerMinHeartbeatIntervalMs, 5000, "The least group.consumer.heartbeat.interval.ms counts for, in ms.", 1),
-        Int(GroupConsumerMinSessionTimeoutMs, 45_000, "The least group.consumer.session.timeout.ms counts for, in ms.", 1),
-        Int(GroupConsumerSessionTimeoutMs, 45_000, "How long a member of the consumer protocol may be silent, in ms.", 1),
+        Int(GroupConsumerMinHeartbeatIntervalMs, 5000, "The lower bound for group.consumer.heartbeat.interval.ms, in ms.", 1),
+        Int(GroupConsumerMinSessionTimeoutMs, 45_000, "The lower bound for group.consumer.session.timeout.ms, in ms.", 1),
+        Int(GroupConsumerSessionTimeoutMs, 45_000, "The session timeout for members that use the consumer protocol (KIP-848), in ms.", 1),
     ];
 
     private static ConfigDefinition[] Replication() =>
     [
         Long(LeaderReplicationThrottledRate, long.MaxValue,
-            "Bytes per second that the leaders on a broker send, all together, to new replicas that are behind; by default 100 MB.", 0).Dynamic(),
+            "Throttles the total bytes per second that a broker's leaders send to new replicas that are catching up; by default 100 MB.", 0).Dynamic(),
         Long("follower.replication.throttled.rate", long.MaxValue,
-            "Bytes per second throttled replicas take. Stored and reported, for kafka-reassign-partitions.", 0).Dynamic(),
+            "Kafka's follower replication throttle, in bytes per second. Stored and reported only, for kafka-reassign-partitions.", 0).Dynamic(),
         Long("replica.alter.log.dirs.io.max.bytes.per.second", long.MaxValue,
-            "Bytes per second a replica moves between directories. Stored and reported, for kafka-reassign-partitions.", 0).Dynamic(),
+            "Kafka's throttle for moving replicas between log directories, in bytes per second. Stored and reported only, for kafka-reassign-partitions.", 0).Dynamic(),
         Boolean(ControllerQuorumAutoJoinEnable, true,
-            "Whether this broker, when it is one of cluster.seeds, gets a vote on the metadata by itself. kafka-metadata-quorum remove-controller sets it to false.").Dynamic(),
-        Long("replica.lag.time.max.ms", 30_000, "How far behind, in ms, a replica may be and still be listed as in sync."),
+            "Whether this broker automatically becomes a metadata voter if it is listed in cluster.seeds. kafka-metadata-quorum remove-controller sets this to false.").Dynamic(),
+        Long("replica.lag.time.max.ms", 30_000, "The maximum time a replica may lag and still be listed in the ISR, in ms."),
     ];
 }

@@ -99,14 +99,14 @@ public static class TopicConfigs
     private static ConfigDefinition[] Retention() =>
     [
         List(CleanupPolicy, "delete",
-            "How old data goes: 'delete' drops whole segments by age and size, 'compact' keeps the latest record of each key, both"
-            + " may be given. Empty keeps everything.", "compact", "delete").From("log.cleanup.policy"),
+            "The cleanup policy: 'delete' removes whole segments by age and size; 'compact' keeps the latest record of each key. Both"
+            + " may be set. An empty value keeps everything.", "compact", "delete").From("log.cleanup.policy"),
         Long(RetentionMs, WeekMs,
-            "How long records are kept under the 'delete' policy, in ms; -1 for ever. Segments go as a whole once their newest"
+            "The retention time under the 'delete' policy, in ms; -1 for no limit. A segment is deleted once its newest"
             + " record is older than this.", -1)
             .From(new("log.retention.ms"), new("log.retention.minutes", 60_000), new("log.retention.hours", HourMs)),
         Long(RetentionBytes, -1,
-            "How many bytes of each partition are kept under the 'delete' policy; -1 for no limit.").From("log.retention.bytes"),
+            "The retention size per partition under the 'delete' policy, in bytes; -1 for no limit.").From("log.retention.bytes"),
         Long(FileDeleteDelayMs, 60_000,
             "How long files of deleted segments and partitions stay in the trash before they are removed, in ms.", 0)
             .From("log.segment.delete.delay.ms"),
@@ -115,19 +115,19 @@ public static class TopicConfigs
     private static ConfigDefinition[] Segments() =>
     [
         Int(SegmentBytes, 1 << 30,
-            "The size at which a segment file is closed and the next one begun. Kafka 4 refuses less than 1 MiB; RaftLog, like"
-            + " Kafka before it, takes smaller ones.", 1024).From("log.segment.bytes"),
-        Long(SegmentMs, WeekMs, "The age at which a segment is closed even when it is not full, in ms.", 1)
+            "The size at which a segment rolls, in bytes. Kafka 4 rejects values below 1 MiB; RaftLog, like"
+            + " earlier Kafka releases, accepts them.", 1024).From("log.segment.bytes"),
+        Long(SegmentMs, WeekMs, "The age at which a segment rolls even if it is not full, in ms.", 1)
             .From(new("log.roll.ms"), new("log.roll.hours", HourMs)),
-        Long(SegmentJitterMs, 0, "At most this much, in ms, is taken off segment.ms so that segments do not all roll at once.", 0)
+        Long(SegmentJitterMs, 0, "The maximum jitter subtracted from segment.ms, in ms, so that segments do not all roll at once.", 0)
             .From(new("log.roll.jitter.ms"), new("log.roll.jitter.hours", HourMs)),
-        Int(IndexIntervalBytes, 4096, "How many bytes of log lie between two entries of the sparse index.", 0)
+        Int(IndexIntervalBytes, 4096, "The number of log bytes between entries of the sparse index.", 0)
             .From("log.index.interval.bytes"),
         Long(FlushMessages, long.MaxValue,
-            "Kafka's flush interval in records." + StoredOnly + " An acknowledgement already implies what raftlog.durability says.", 1)
+            "Kafka's flush interval in records." + StoredOnly + " raftlog.durability controls fsync instead.", 1)
             .From("log.flush.interval.messages"),
         Long(FlushMs, long.MaxValue,
-            "Kafka's flush interval in ms." + StoredOnly + " An acknowledgement already implies what raftlog.durability says.", 0)
+            "Kafka's flush interval in ms." + StoredOnly + " raftlog.durability controls fsync instead.", 0)
             .From(new("log.flush.interval.ms"), new("log.flush.scheduler.interval.ms")),
     ];
 
@@ -136,62 +136,62 @@ public static class TopicConfigs
         Int(MaxMessageBytes, 1_048_588, "The largest record batch a producer may send, in bytes, after compression.", 0)
             .From("message.max.bytes"),
         Text(CompressionType, "producer",
-            "The codec batches are stored with; 'producer' keeps what the producer chose.",
+            "The compression codec for stored batches; 'producer' keeps the producer's codec.",
             "uncompressed", "zstd", "lz4", "snappy", "gzip", "producer").From("compression.type"),
-        Int(CompressionGzipLevel, -1, "The gzip level used when compression.type is gzip: 1 to 9, or -1 for the library's.")
+        Int(CompressionGzipLevel, -1, "The gzip level used when compression.type is gzip: 1 to 9, or -1 for the default level.")
             .With(static value => value is "-1" || (value.Length == 1 && value[0] is >= '1' and <= '9')
                 ? null
                 : "Value must be between 1 and 9 or equal to -1").From("compression.gzip.level"),
         Int(CompressionLz4Level, 9, "The lz4 level used when compression.type is lz4.", 1, 17).From("compression.lz4.level"),
         Int(CompressionZstdLevel, 3, "The zstd level used when compression.type is zstd.", -131072, 22).From("compression.zstd.level"),
         Text(MessageTimestampType, "CreateTime",
-            "Whose clock a record's timestamp is from: the producer's (CreateTime) or the leader's at append (LogAppendTime).",
+            "The source of record timestamps: the producer's clock (CreateTime) or the leader's clock at append (LogAppendTime).",
             "CreateTime", "LogAppendTime").From("log.message.timestamp.type"),
         Long(MessageTimestampBeforeMaxMs, long.MaxValue,
-            "How far, in ms, a CreateTime timestamp may lie before the leader's clock; older records are refused.", 0)
+            "The maximum time a CreateTime timestamp may be behind the leader's clock, in ms. Older records are rejected.", 0)
             .From("log.message.timestamp.before.max.ms"),
         Long(MessageTimestampAfterMaxMs, HourMs,
-            "How far, in ms, a CreateTime timestamp may lie after the leader's clock; later records are refused.", 0)
+            "The maximum time a CreateTime timestamp may be ahead of the leader's clock, in ms. Later records are rejected.", 0)
             .From("log.message.timestamp.after.max.ms"),
     ];
 
     private static ConfigDefinition[] Compaction() =>
     [
-        Long(DeleteRetentionMs, 24 * HourMs, "How long compaction keeps a tombstone, in ms, so that slow readers see it.", 0)
+        Long(DeleteRetentionMs, 24 * HourMs, "How long compaction keeps a tombstone, in ms, so that slow consumers see it.", 0)
             .From("log.cleaner.delete.retention.ms"),
         new()
         {
             Name = MinCleanableDirtyRatio,
             Type = ConfigType.Double,
             Default = "0.5",
-            Documentation = "The share of a log that must be uncompacted before compaction starts on it.",
+            Documentation = "The fraction of a log that must be uncompacted before the log is eligible for compaction.",
             Minimum = 0,
             Maximum = 1,
             Synonyms = [new("log.cleaner.min.cleanable.ratio")],
         },
-        Long(MinCompactionLagMs, 0, "How long a record is safe from compaction, in ms.", 0).From("log.cleaner.min.compaction.lag.ms"),
-        Long(MaxCompactionLagMs, long.MaxValue, "How long a record may stay uncompacted at most, in ms.", 1)
+        Long(MinCompactionLagMs, 0, "The minimum time a record remains uncompacted, in ms.", 0).From("log.cleaner.min.compaction.lag.ms"),
+        Long(MaxCompactionLagMs, long.MaxValue, "The maximum time a record remains uncompacted, in ms.", 1)
             .From("log.cleaner.max.compaction.lag.ms"),
     ];
 
     private static ConfigDefinition[] Replication() =>
     [
         Int(MinInsyncReplicas, 1,
-            "How many replicas must have a record before an acks=all producer gets its acknowledgement, when that is more than a"
-            + " majority. A partition with fewer replicas asks for all of them.", 1).From("min.insync.replicas"),
+            "The minimum number of replicas that must have a record before an acks=all write is acknowledged. At least a"
+            + " majority is always required. A partition with fewer replicas than this requires all of them.", 1).From("min.insync.replicas"),
         Text(RaftLogDurability, QuorumFsync,
-            "What an acknowledgement of acks=all promises: on disk (fsync) on a majority of replicas, or in the page cache of a"
-            + " majority, which a power cut of several machines at once can lose. RaftLog only.", QuorumFsync, QuorumMemory)
+            "The durability of an acks=all write: fsynced on a majority of replicas, or in the page cache of a"
+            + " majority, where a simultaneous power failure on several machines can lose it. RaftLog only.", QuorumFsync, QuorumMemory)
             .From(RaftLogDurability),
         Boolean(UncleanLeaderElectionEnable, false,
-            "Kafka's switch for electing a leader that lacks acknowledged records. Only false: Raft has no such election.")
+            "Whether a replica that lacks acknowledged records can be elected automatically. Must be false: Raft never elects such a replica.")
             .With(static value => bool.Parse(value)
                 ? "every partition is a Raft group, and Raft elects only a replica that has all committed records;"
                   + " only false is accepted"
                 : null).From("unclean.leader.election.enable"),
-        List("leader.replication.throttled.replicas", "", "Replicas whose sending is throttled during moves." + StoredOnly)
+        List("leader.replication.throttled.replicas", "", "The replicas to throttle on the leader side during reassignment." + StoredOnly)
             .With(static value => ThrottledReplicas(value, "leader.replication.throttled.replicas")),
-        List("follower.replication.throttled.replicas", "", "Replicas whose catching up is throttled during moves." + StoredOnly)
+        List("follower.replication.throttled.replicas", "", "The replicas to throttle on the follower side during reassignment." + StoredOnly)
             .With(static value => ThrottledReplicas(value, "follower.replication.throttled.replicas")),
     ];
 
@@ -199,14 +199,14 @@ public static class TopicConfigs
     [
         Boolean("preallocate", false, "Whether Kafka reserves a segment's size on disk when it creates it." + StoredOnly)
             .From("log.preallocate"),
-        Int("segment.index.bytes", 10_485_760, "The largest size of Kafka's index files. RaftLog's grow as needed." + StoredOnly, 4)
+        Int("segment.index.bytes", 10_485_760, "The maximum size of Kafka's index files. RaftLog's indexes grow as needed." + StoredOnly, 4)
             .From("log.index.size.max.bytes"),
-        Boolean("remote.storage.enable", false, "Whether old segments move to tiered storage, which RaftLog does not have; only false.")
+        Boolean("remote.storage.enable", false, "Whether tiered storage is enabled. Must be false: RaftLog does not support tiered storage.")
             .With(static value => bool.Parse(value)
                 ? "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
                 : null),
         Boolean("remote.log.copy.disable", false, "Whether copying to tiered storage pauses." + StoredOnly),
-        Boolean("remote.log.delete.on.disable", false, "Whether tiered data goes when tiering is switched off." + StoredOnly),
+        Boolean("remote.log.delete.on.disable", false, "Whether tiered data is deleted when tiered storage is disabled." + StoredOnly),
         Long("local.retention.bytes", -2, "Bytes kept locally once tiered; -2 follows retention.bytes." + StoredOnly, -2)
             .From("log.local.retention.bytes"),
         Long("local.retention.ms", -2, "Time kept locally once tiered, in ms; -2 follows retention.ms." + StoredOnly, -2)
@@ -215,7 +215,7 @@ public static class TopicConfigs
             "Whether Kafka before 4.0 converted batches for old consumers. RaftLog never converts." + StoredOnly)
             .From("log.message.downconversion.enable"),
         Text("message.format.version", "3.0-IV1",
-            "The oldest broker able to read a topic, in Kafka before 4.0. RaftLog stores batch format v2 only." + StoredOnly)
+            "The message format version in Kafka before 4.0. RaftLog stores batch format v2 only." + StoredOnly)
             .From("log.message.format.version"),
         Long("message.timestamp.difference.max.ms", long.MaxValue,
             "The predecessor of message.timestamp.before.max.ms and .after.max.ms in Kafka before 4.0." + StoredOnly, 0)

@@ -10,7 +10,7 @@ namespace RaftLog.Coordination.Configs;
 /// </summary>
 internal static class TuningConfigs
 {
-    private const string StoredOnly = "Tunes Kafka's own machinery. Stored and reported; RaftLog does not act on it.";
+    private const string StoredOnly = "Tunes Kafka internals. Stored and reported; RaftLog does not act on it.";
 
     private static readonly string[] RefusedPrefixes = ["listener.name.", "sasl.", "ssl."];
 
