@@ -34,7 +34,7 @@ internal static class StoredMessages
     /// <summary>Parses a version-prefixed value. Returns null if the version is unknown to this release.</summary>
     internal static T? ReadVersioned<T>(byte[] value) where T : class, IWireMessage<T>
     {
-        if (value.Length < sizeof(short)) throw new MalformedMessageException("A stored value is shorter than its version.");
+        if (value.Length < sizeof(short)) throw new MalformedMessageException("A stored value is too short to contain its version field.");
         var version = BinaryPrimitives.ReadInt16BigEndian(value);
         return T.Versions.Contains(version) ? Parse<T>(value.AsMemory(sizeof(short)), version) : null;
     }

@@ -12,10 +12,10 @@ internal static class MetadataErrorMessages
     public const string DuplicateTopicName = "Duplicate topic name.";
 
     public static string TooManyPartitions(long asked) =>
-        $"Excessively large number of partitions per request. It asks for {asked}, and {MetadataMachine.PartitionsPerRequestMax} are the most.";
+        $"Excessively large number of partitions per request. Requested {asked}; the maximum is {MetadataMachine.PartitionsPerRequestMax}.";
 
     /// <summary>A warning in a successful response. Kafka has no equivalent; its clients display or ignore the text.</summary>
     public static string NoWitness(int replicas) =>
-        $"The topic has {replicas} replicas, and no other broker is there to hold its witnesses: a partition that loses {replicas / 2} of its replicas stops until"
-        + " one is back. The next broker that joins the cluster gets the witnesses.";
+        $"The topic has {replicas} replicas, and no other broker is available to host its witnesses: a partition that loses {replicas / 2} of its replicas is offline until"
+        + " one returns. The witnesses will be placed on the next broker that joins the cluster.";
 }

@@ -32,7 +32,7 @@ public sealed class MetadataFormatException : Exception
     public MetadataFormatFailure Failure { get; }
 
     internal static MetadataFormatException Corrupt(string what) =>
-        new(MetadataFormatFailure.Corrupt, $"Encoded metadata is damaged: {what}.");
+        new(MetadataFormatFailure.Corrupt, $"Encoded metadata is corrupt: {what}.");
 
     internal static MetadataFormatException Inconsistent(string what) =>
         new(MetadataFormatFailure.MalformedRecord, $"A metadata record is malformed: {what}.");

@@ -83,20 +83,20 @@ public static class MetadataRecordCodec
 
         var reader = new KafkaReader(content[1..]);
         var count = reader.ReadUnsignedVarint();
-        if (count > reader.Remaining / RecordBytesMin) throw MetadataFormatException.Inconsistent("more records than bytes");
+        if (count > reader.Remaining / RecordBytesMin) throw MetadataFormatException.Inconsistent("the record count is too large for the payload");
         var records = ImmutableArray.CreateBuilder<MetadataRecord>((int)count);
         for (var i = 0; i < count; i++)
         {
             var type = reader.ReadUnsignedVarint();
             var version = reader.ReadUnsignedVarint();
             var length = reader.ReadUnsignedVarint();
-            if (length > reader.Remaining) throw MetadataFormatException.Inconsistent("a body longer than its payload");
+            if (length > reader.Remaining) throw MetadataFormatException.Inconsistent("a record length exceeds the remaining payload");
             var start = 1 + reader.Position;
             reader.Skip((int)length);
             records.Add(ReadRecord(type, version, content.Slice(start, (int)length)));
         }
 
-        if (reader.Remaining != 0) throw MetadataFormatException.Inconsistent("bytes after the last record");
+        if (reader.Remaining != 0) throw MetadataFormatException.Inconsistent("trailing bytes after the last record");
         return records.MoveToImmutable();
     }
 
@@ -121,7 +121,7 @@ public static class MetadataRecordCodec
         // The size check also detects tagged fields, which the reader skips and no RaftLog release writes.
         if (reader.Remaining != 0 || layout.ComputeSize((short)version) != body.Length)
         {
-            throw MetadataFormatException.Inconsistent($"fields of {record.Type} that this release does not know");
+            throw MetadataFormatException.Inconsistent($"{record.Type} has fields that are unknown to this release");
         }
 
         return record;

@@ -62,7 +62,7 @@ public static class TransactionRecordCodec
     {
         var status = (TransactionStatus)wire.TransactionStatus;
         if (wire.ProducerId < 0 || wire.ProducerEpoch < 0 || wire.TransactionTimeoutMs < 0 || (status == TransactionStatus.Ongoing && wire.ProducerEpoch > ProducerIdentity.EpochMax))
-            throw new MalformedMessageException("A stored transaction has a producer or a timeout that no coordinator gives out.");
+            throw new MalformedMessageException("A stored transaction has an invalid producer id, epoch or timeout.");
         var partitions = wire.TransactionPartitions?.SelectMany(static topic => topic.PartitionIds, static (topic, index) => new TopicPartition(topic.Topic, index));
         return new StoredTransaction
         {

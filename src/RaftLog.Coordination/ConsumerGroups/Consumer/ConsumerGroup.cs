@@ -122,7 +122,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
                 _patterns.Remove(pattern.Pattern);
                 break;
             default:
-                throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} is none of a consumer group.");
+                throw new InvariantBrokenException($"{record?.GetType().Name} is not a consumer group record.");
         }
     }
 

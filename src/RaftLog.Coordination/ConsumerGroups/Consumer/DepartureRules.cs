@@ -40,7 +40,7 @@ internal sealed class DepartureRules(GroupContext context, GroupEpochRules progr
             GroupTimerKind.ConsumerRevocation => GroupRebalanceReason.RevocationTimedOut,
             GroupTimerKind.ConsumerRejoin => GroupRebalanceReason.RejoinTimedOut,
             GroupTimerKind.ConsumerSync => GroupRebalanceReason.SyncTimedOut,
-            _ => throw new InvariantBrokenException($"Timer {kind} is none of a consumer group."),
+            _ => throw new InvariantBrokenException($"{kind} is not a consumer group timer."),
         };
         Remove(group, [member], reason, now);
     }

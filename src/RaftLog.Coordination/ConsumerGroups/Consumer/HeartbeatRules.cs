@@ -70,7 +70,7 @@ internal sealed class HeartbeatRules(
         if (lookup is not null && lookup.Pattern == metadata.Pattern) progress.StoreMatches(group!, lookup, now);
         progress.Refresh(group!, reason, now);
         if (!progress.TryReconcile(group!, memberId, owned, now))
-            return new GroupRequestError(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in a state this coordinator does not know and has to join again.");
+            return new GroupRequestError(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in an unknown state and must rejoin.");
         AnswerMember(caller, request, group!, known, memberId, now);
         return null;
     }
@@ -81,7 +81,7 @@ internal sealed class HeartbeatRules(
     private static GroupRequestError? CheckNewPattern(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup)
     {
         if (lookup is null || request.SubscribedTopicRegex is null || group?.FindPattern(lookup.Pattern) is not null) return null;
-        if (lookup.Result is null) return new GroupRequestError(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Try again.");
+        if (lookup.Result is null) return new GroupRequestError(ErrorCode.CoordinatorLoadInProgress, "Too many regular expressions are waiting to be matched. Retry later.");
         if (lookup.Result.Problem is not { } problem) return null;
 
         // The message must fit into a protocol string.

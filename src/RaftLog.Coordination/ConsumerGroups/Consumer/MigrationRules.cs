@@ -118,8 +118,8 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
     private GroupRequestError? CheckUpgrade(ClassicGroup classic, out List<MigratingMember> migrants)
     {
         migrants = [];
-        if (!context.Settings.Consumer.IsUpgradeEnabled) return NotConvertible(classic, "the migration policy does not let classic groups become consumer groups");
-        if (!classic.IsConsumerGroup) return NotConvertible(classic, $"its members are of type {classic.ProtocolType}");
+        if (!context.Settings.Consumer.IsUpgradeEnabled) return NotConvertible(classic, "group.consumer.migration.policy does not allow upgrading classic groups");
+        if (!classic.IsConsumerGroup) return NotConvertible(classic, $"its protocol type is {classic.ProtocolType}");
         if (classic.MembersCount >= context.Settings.Consumer.MembersMax) return HeartbeatChecks.IsFull(context.Settings.Consumer.MembersMax);
 
         foreach (var member in classic.Members)
@@ -129,11 +129,11 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             if (EmbeddedConsumerProtocol.ReadSubscription(metadata) is not { } subscription
                 || EmbeddedConsumerProtocol.ReadAssignment(member.Assignment) is not { } assignment)
             {
-                return NotConvertible(classic, $"what member {member.Id} says or was assigned cannot be read");
+                return NotConvertible(classic, $"the subscription or assignment of member {member.Id} cannot be parsed");
             }
 
             // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the coordinator does not know.
-            if (assignment.UserData is { IsEmpty: false } && !UsualAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use an assignor of their own");
+            if (assignment.UserData is { IsEmpty: false } && !UsualAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use a custom assignor");
             migrants.Add(new MigratingMember(member, subscription, assignment));
         }
 

@@ -61,7 +61,7 @@ public static class GroupRecordCodec
             ResolvedPatternType,
             new ConsumerGroupRegularExpressionKey { GroupId = pattern.GroupId, RegularExpression = pattern.Pattern },
             Wire(pattern.Resolved, ConsumerGroupRecordCodec.WireOf)),
-        _ => throw new InvariantBrokenException($"A record of kind {record?.GetType().Name} has no bytes."),
+        _ => throw new InvariantBrokenException($"Cannot serialize a record of type {record?.GetType().Name}."),
     };
 
     /// <summary>The combined size of the key and value, in bytes.</summary>

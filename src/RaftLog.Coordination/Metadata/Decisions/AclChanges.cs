@@ -17,7 +17,7 @@ internal static class AclChanges
     /// <summary>The response lists an ACL once for each filter that matches it.</summary>
     private const int MatchesMax = 5 * RulesPerRequestMax;
 
-    private const string NoRulesYet = "The cluster keeps no ACLs before each of its brokers runs a release that knows them";
+    private const string NoRulesYet = "ACLs are unavailable until every broker is upgraded to a release that supports them";
 
     /// <summary>Returns one result per ACL. An invalid ACL does not affect the others.</summary>
     public static Decision<ImmutableArray<AclCreateResult>> Create(MetadataImage image, ImmutableArray<StandardAcl> rules)
@@ -52,7 +52,7 @@ internal static class AclChanges
                 ? new AclDeleteResult([], ErrorCode.InvalidRequest, problem)
                 : new AclDeleteResult([.. Candidates(filter).Where(filter.Includes)]);
             matches += result.Deleted.Length;
-            if (matches > MatchesMax) return RejectAll($"The filters have more than {MatchesMax} matches together. Use fewer or narrower filters.");
+            if (matches > MatchesMax) return RejectAll($"The filters have more than {MatchesMax} matches in total. Use fewer or narrower filters.");
             gone.UnionWith(result.Deleted);
             results.Add(result);
         }

@@ -34,14 +34,14 @@ internal static class ClusterDecisions
     {
         if (broker.Id.IsNone || broker.NodeUuid == Guid.Empty)
         {
-            return Refuse(ErrorCode.InvalidRegistration, "A broker registers with a node id of at least 0 and the uuid of its data directory.");
+            return Refuse(ErrorCode.InvalidRegistration, "A broker registration requires a non-negative node id and a data directory UUID.");
         }
 
         if (broker.FormatLevelMin > image.FormatLevel || broker.FormatLevelMax < image.FormatLevel)
         {
             return Refuse(
                 ErrorCode.UnsupportedVersion,
-                $"Broker {broker.Id} runs format levels {broker.FormatLevelMin} to {broker.FormatLevelMax};"
+                $"Broker {broker.Id} supports format levels {broker.FormatLevelMin} to {broker.FormatLevelMax};"
                 + $" this cluster is at {image.FormatLevel}. Start it with the release that the other brokers run.");
         }
 
@@ -126,7 +126,7 @@ internal static class ClusterDecisions
         if (update is { Name: ClusterFeatures.TransactionVersion, Level: > 0 } && image.FormatLevel < ClusterFeatures.TransactionsLevel)
         {
             var behind = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.TransactionsLevel).Select(static broker => broker.Id);
-            var reason = $"not every broker supports transactions. First upgrade or unregister these: {string.Join(", ", behind)}";
+            var reason = $"not every broker supports transactions. First upgrade or unregister these brokers: {string.Join(", ", behind)}";
             return new(update.Name, ErrorCode.InvalidUpdateVersion, $"Invalid update version {update.Level} for feature {update.Name}: {reason}.");
         }
 

@@ -228,7 +228,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         {
             return Refuse(
                 target, ErrorCode.InvalidRequest,
-                $"Cannot update these configs dynamically: Set({name}). RaftLog acts on what secures or limits clients only where broker.yaml has a key for it.");
+                $"Cannot update these configs dynamically: Set({name}). This security or client limit setting applies only through its broker.yaml equivalent, if there is one.");
         }
 
         var kind = target.Topic is null ? "broker" : "topic";

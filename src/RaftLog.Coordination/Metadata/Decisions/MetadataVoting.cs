@@ -15,7 +15,7 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {
     public Decision<MetadataResult> Set(ImmutableSortedSet<int> voters)
     {
-        if (voters.IsEmpty) return Refuse(ErrorCode.InvalidRequest, "The metadata group needs a voter.");
+        if (voters.IsEmpty) return Refuse(ErrorCode.InvalidRequest, "The metadata quorum needs at least one voter.");
         foreach (var voter in voters)
         {
             if (!image.Brokers.ContainsKey(voter) && !image.MetadataVoters.Contains(voter)) return ClusterDecisions.NotRegistered(new NodeId(voter));

@@ -21,7 +21,7 @@ internal static class PartitionReporting
             return Refuse(ErrorCode.BrokerIdNotRegistered, $"Broker ID {reporter} is not currently registered");
         }
 
-        if (rows.Length > RowsMax) return Refuse(ErrorCode.InvalidRequest, $"A report has at most {RowsMax} partitions.");
+        if (rows.Length > RowsMax) return Refuse(ErrorCode.InvalidRequest, $"A partition state report may contain at most {RowsMax} partitions.");
         var states = ImmutableArray.CreateBuilder<PartitionStateRow>();
         var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
         foreach (var row in rows.DistinctBy(static row => row.Group))
@@ -29,13 +29,13 @@ internal static class PartitionReporting
             if (!image.TryGetPartition(row.Group, out var partition)) continue;
             if (StateOf(reporter, row) is not { } state)
             {
-                return Refuse(ErrorCode.InvalidRequest, $"The report of {row.Group} contradicts itself.");
+                return Refuse(ErrorCode.InvalidRequest, $"The reported state of {row.Group} is inconsistent.");
             }
 
             if (state.LeaderEpoch == partition.LeaderEpoch && reporter != partition.Leader)
             {
                 return Refuse(
-                    ErrorCode.InvalidRequest, $"Brokers {partition.Leader} and {reporter} both say that they lead {row.Group} in epoch {state.LeaderEpoch}.");
+                    ErrorCode.InvalidRequest, $"Brokers {partition.Leader} and {reporter} both claim to lead {row.Group} in epoch {state.LeaderEpoch}.");
             }
 
             if (!state.Supersedes(partition.State)) continue;

@@ -36,7 +36,7 @@ internal static class QuotaAlterations
     private static (ErrorCode Error, string? Message) Check(MetadataImage image, ImmutableArray<QuotaAlteration> rows)
     {
         if (image.FormatLevel < ClusterFeatures.AccessLevel)
-            return (ErrorCode.UnsupportedVersion, "The cluster keeps no quotas before each of its brokers runs a release that knows them");
+            return (ErrorCode.UnsupportedVersion, "Quotas are unavailable until every broker is upgraded to a release that supports them");
         if (rows[0].Entity.Parts == 0) return (ErrorCode.InvalidRequest, "Invalid empty client quota entity");
         var isRepeated = rows.Length > 1 || rows[0].Changes.DistinctBy(static change => change.Name).Count() < rows[0].Changes.Count;
         if (isRepeated) return (ErrorCode.InvalidRequest, $"Ignoring duplicate entity {Describe(rows[0].Entity)}");

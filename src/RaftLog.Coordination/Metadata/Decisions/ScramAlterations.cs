@@ -42,7 +42,7 @@ internal static class ScramAlterations
     private static (ErrorCode Error, string? Message) Check(MetadataImage image, ScramAlteration row)
     {
         if (image.FormatLevel < ClusterFeatures.UsersLevel)
-            return (ErrorCode.UnsupportedVersion, "The cluster keeps no users before each of its brokers runs a release that knows them");
+            return (ErrorCode.UnsupportedVersion, "SCRAM users are unavailable until every broker is upgraded to a release that supports them");
         if (row.User.Length == 0) return (ErrorCode.UnacceptableCredential, "Username must not be empty");
         if (row.Mechanism is not (ScramMechanism.Sha256 or ScramMechanism.Sha512)) return (ErrorCode.UnsupportedSaslMechanism, "Unknown SCRAM mechanism");
         if (row.Credential is { } credential) return Check(row, credential);
@@ -61,6 +61,6 @@ internal static class ScramAlterations
         // A key of the wrong length could never authenticate.
         return credential.StoredKey.Length == ScramCredential.HashBytesOf(row.Mechanism)
             ? default
-            : (ErrorCode.UnacceptableCredential, "Salted password has not the length of the mechanism's hash");
+            : (ErrorCode.UnacceptableCredential, "Salted password length does not match the mechanism's hash length");
     }
 }

@@ -36,16 +36,16 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (logs.Exists(static log => log.IsLeader) || (!IsKnownToAll && SeemsLed(partition))) return Refuse(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
         if (Obstacle(partition, logs) is { } obstacle) return Refuse(ErrorCode.EligibleLeadersNotAvailable, obstacle);
         var best = BestOf(logs);
-        if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has a sound log of it.");
+        if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has an intact log for the partition.");
 
         // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep the partition offline
         // permanently.
         if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State))
-            return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of its voters is there, and elects a leader without losing records.");
+            return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of the partition's voters is available and can elect a leader without data loss.");
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
         // The 32-bit leader epoch allows about two thousand unclean elections per partition.
-        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "The partition has no leader epochs left for it.");
+        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "The partition has too few leader epochs left for an unclean election.");
         var survivor = new PartitionSurvivor(
             best.Replica, new Term(highest + Term.UncleanElectionStep), best.End, logs.Where(static log => !log.IsDamaged).Select(static log => log.End).Aggregate(Offset.Max));
         _chosen.Add(group, (partition, survivor, best.LastIndex));
@@ -60,14 +60,14 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (!IsKnownToAll)
         {
             var old = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.SurvivorsLevel).Select(static broker => broker.Id);
-            return $"Brokers {string.Join(", ", old)} are registered with a release that knows no unclean election: upgrade them, and unregister those that are lost.";
+            return $"Brokers {string.Join(", ", old)} are registered with a release that does not support unclean election: upgrade them, or unregister any that are permanently lost.";
         }
 
         var silent = survey.Silent.Where(node => partition.HasReplicaOn(new NodeId(node))).ToList();
         if (silent.Count > 0)
-            return $"Brokers {string.Join(", ", silent)} live and have not said what they hold: try again, or stop them if their records may be lost.";
+            return $"Brokers {string.Join(", ", silent)} are alive but have not reported their log positions: retry, or stop them if losing their records is acceptable.";
 
-        return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs) ? "A leader was elected just now: try again if it is gone." : null;
+        return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs) ? "A leader was just elected: retry if the partition is still offline." : null;
     }
 
     /// <summary>

@@ -44,6 +44,6 @@ internal static class AclRecordMapping
             && rule.Pattern is (AclPattern.Literal or AclPattern.Prefixed)
             && rule.Operation is >= AclOperation.All and <= AclOperation.TwoPhaseCommit
             && rule.Permission is (AclPermission.Allow or AclPermission.Deny);
-        return isSound ? rule : throw MetadataFormatException.Inconsistent("access rule");
+        return isSound ? rule : throw MetadataFormatException.Inconsistent("invalid ACL");
     }
 }

@@ -142,7 +142,7 @@ internal static class PartitionMapping
 
     private static void Require(bool condition, string what)
     {
-        if (!condition) throw MetadataFormatException.Inconsistent(what);
+        if (!condition) throw MetadataFormatException.Inconsistent($"invalid {what}");
     }
 
     /// <summary>The distinct topics that a record references.</summary>

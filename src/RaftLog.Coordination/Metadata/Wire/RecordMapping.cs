@@ -224,6 +224,6 @@ internal static class RecordMapping
 
     private static void Require(bool condition, string what)
     {
-        if (!condition) throw MetadataFormatException.Inconsistent(what);
+        if (!condition) throw MetadataFormatException.Inconsistent($"invalid {what}");
     }
 }

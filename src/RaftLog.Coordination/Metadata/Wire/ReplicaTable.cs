@@ -28,9 +28,9 @@ internal sealed class ReplicaTable(List<int> nodes, List<Guid> uuids)
     /// <inheritdoc cref="At(List{short})"/>
     public ReplicaIdentity At(short position)
     {
-        if (nodes.Count != uuids.Count) throw MetadataFormatException.Inconsistent("replica table");
-        if ((uint)position >= (uint)nodes.Count) throw MetadataFormatException.Inconsistent("replica position");
-        if (nodes[position] < 0) throw MetadataFormatException.Inconsistent("replica node");
+        if (nodes.Count != uuids.Count) throw MetadataFormatException.Inconsistent("invalid replica table");
+        if ((uint)position >= (uint)nodes.Count) throw MetadataFormatException.Inconsistent("invalid replica position");
+        if (nodes[position] < 0) throw MetadataFormatException.Inconsistent("invalid replica node");
         return new(new NodeId(nodes[position]), uuids[position]);
     }
 

@@ -32,7 +32,7 @@ internal static class UserMapping
 
     private static ScramMechanism Mechanism(sbyte number) => (ScramMechanism)number is var mechanism and (ScramMechanism.Sha256 or ScramMechanism.Sha512)
         ? mechanism
-        : throw MetadataFormatException.Inconsistent("SCRAM mechanism");
+        : throw MetadataFormatException.Inconsistent("invalid SCRAM mechanism");
 
     private static ImmutableArray<byte> Copy(ReadOnlyMemory<byte> bytes) => ImmutableArray.Create(bytes.Span);
 }

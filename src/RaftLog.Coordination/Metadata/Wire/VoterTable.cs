@@ -26,18 +26,18 @@ internal static class VoterTable
     public static ImmutableArray<ImmutableArray<ReplicaIdentity>> Read(
         List<int> nodes, List<Guid> uuids, List<short> counts, List<short> voters)
     {
-        if (nodes.Count != uuids.Count || counts.Count == 0) throw MetadataFormatException.Inconsistent("voter table");
+        if (nodes.Count != uuids.Count || counts.Count == 0) throw MetadataFormatException.Inconsistent("invalid voter table");
         var table = new ReplicaTable(nodes, uuids);
         var partitions = ImmutableArray.CreateBuilder<ImmutableArray<ReplicaIdentity>>(counts.Count);
         var next = 0;
         foreach (var count in counts)
         {
-            if (count <= 0 || count > voters.Count - next) throw MetadataFormatException.Inconsistent("voter count");
+            if (count <= 0 || count > voters.Count - next) throw MetadataFormatException.Inconsistent("invalid voter count");
             var partition = ImmutableArray.CreateBuilder<ReplicaIdentity>(count);
             for (var i = 0; i < count; i++) partition.Add(table.At(voters[next++]));
             partitions.Add(partition.MoveToImmutable());
         }
 
-        return next == voters.Count ? partitions.MoveToImmutable() : throw MetadataFormatException.Inconsistent("voter list");
+        return next == voters.Count ? partitions.MoveToImmutable() : throw MetadataFormatException.Inconsistent("invalid voter list");
     }
 }
