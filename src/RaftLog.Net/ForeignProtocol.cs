@@ -49,7 +49,7 @@ public static class ForeignProtocol
             }
 
             input.AdvanceTo(buffer.Start, buffer.End);
-            if (result.IsCompleted) throw new IOException("The other end has left.");
+            if (result.IsCompleted) throw new IOException("The remote end closed the connection.");
         }
     }
 

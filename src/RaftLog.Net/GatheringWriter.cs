@@ -95,7 +95,7 @@ public sealed class GatheringWriter : PipeWriter
 
     /// <inheritdoc/>
     public override void CancelPendingFlush() =>
-        throw new NotSupportedException("What the system has been given cannot be taken back: abort the connection.");
+        throw new NotSupportedException("A pending socket write cannot be cancelled: abort the connection instead.");
 
     /// <summary>Discards unflushed bytes and completes the connection's output. Must not be called during a flush.</summary>
     public override void Complete(Exception? exception = null)

@@ -12,9 +12,9 @@ public sealed class NoPeers : IPeerTransport
 
     /// <inheritdoc/>
     public void SendHeartbeat(NodeId to, SleepDigest digest) =>
-        throw new InvariantBrokenException($"A heartbeat for node {to}, but this broker has no peers.");
+        throw new InvariantBrokenException($"Cannot send a heartbeat to node {to}: this broker has no peers.");
 
     /// <inheritdoc/>
     public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie) =>
-        throw new InvariantBrokenException($"Group {tie.Group} would sleep with node {to}, but this broker has no peers.");
+        throw new InvariantBrokenException($"Group {tie.Group} has a quiescence message for node {to}, but this broker has no peers.");
 }

@@ -118,6 +118,6 @@ public sealed record PeerTransportOptions
 
     private static void Require(bool holds, string name)
     {
-        if (!holds) throw new ArgumentException("Out of bounds.", name);
+        if (!holds) throw new ArgumentException("The value is out of range.", name);
     }
 }

@@ -31,7 +31,7 @@ internal static class FrameLoop
                     continue;
                 }
 
-                if (isCut) throw new IOException("the connection ended within a frame");
+                if (isCut) throw new IOException("the connection was closed in the middle of a frame");
                 return;
             }
         }

@@ -33,8 +33,8 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
                     buffer = buffer.Slice(FrameHeader.Bytes);
                     _body = pool.Rent(_header.BodyBytes);
                     break;
-                case FrameReadStatus.BadHeader: throw new PeerProtocolException("a frame header whose checksum is wrong");
-                case FrameReadStatus.TooLong: throw new PeerProtocolException($"a frame of {_header.BodyBytes} bytes, more than {bodyBytesMax}");
+                case FrameReadStatus.BadHeader: throw new PeerProtocolException("a corrupt frame header (checksum mismatch)");
+                case FrameReadStatus.TooLong: throw new PeerProtocolException($"a frame of {_header.BodyBytes} bytes, above the limit of {bodyBytesMax}");
                 case FrameReadStatus.BadBody: throw BadBody();
                 case FrameReadStatus.Done:
                     Decode(body, whole: null);
@@ -73,8 +73,8 @@ internal sealed class FrameReceiver(FrameDecoder decoder, IFrameSink sink, int b
 
     private void Decode(in ReadOnlySequence<byte> body, Payload? whole)
     {
-        if (!decoder.TryDecode(_header, body, sink, whole)) throw new PeerProtocolException($"a frame of type {_header.Type} that makes no sense");
+        if (!decoder.TryDecode(_header, body, sink, whole)) throw new PeerProtocolException($"a malformed frame of type {_header.Type}");
     }
 
-    private PeerProtocolException BadBody() => new($"a frame of type {_header.Type} whose checksum is wrong");
+    private PeerProtocolException BadBody() => new($"a corrupt frame of type {_header.Type} (checksum mismatch)");
 }

@@ -45,7 +45,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
     {
-        var reason = "the other broker closed it";
+        var reason = "closed by the peer";
         try
         {
             var options = _context.Options;
@@ -54,7 +54,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         }
         catch (PeerProtocolException violation)
         {
-            reason = $"it sent {violation.Message}";
+            reason = $"the peer sent {violation.Message}";
             Log.ProtocolViolated(_context.Logger, Peer.Node, violation.Message);
         }
         catch (Exception broken) when (broken is IOException or ConnectionAbortedException or ConnectionResetException or ObjectDisposedException or OperationCanceledException or InvalidOperationException)
@@ -81,7 +81,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     internal void Tick()
     {
         if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
-            Close($"nothing was heard for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
+            Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
     }
 
     /// <summary>Asks the peer to reconnect, and to close this connection once its pending requests have completed.</summary>
@@ -148,11 +148,11 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     }
 
     void IFrameSink.OnCallResponse(ulong id, bool failed, in ReadOnlySequence<byte> response) =>
-        throw new PeerProtocolException("an answer on a connection on which nothing was asked");
+        throw new PeerProtocolException("an unexpected response on an inbound connection");
 
-    void IFrameSink.OnGoAway() => throw new PeerProtocolException("a request to dial again on a connection that was dialled from there");
+    void IFrameSink.OnGoAway() => throw new PeerProtocolException("an unexpected GoAway frame on an inbound connection");
 
-    private static PeerProtocolException CallsOnly() => new("a Raft message before both brokers belong to the cluster");
+    private static PeerProtocolException CallsOnly() => new("a Raft message before both brokers had joined the cluster");
 
     private async Task HandleAsync(ulong id, byte kind, Payload request)
     {
@@ -161,7 +161,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
             var response = await _context.CallHandler.HandleAsync(Peer, kind, request.Memory, _gone.Token);
             if (response.Length > IPeerCalls.BytesMax)
             {
-                Answer(id, failed: true, Encoding.UTF8.GetBytes($"The answer of {response.Length} bytes is over the limit of {IPeerCalls.BytesMax}."));
+                Answer(id, failed: true, Encoding.UTF8.GetBytes($"The response of {response.Length} bytes exceeds the limit of {IPeerCalls.BytesMax}."));
                 return;
             }
 

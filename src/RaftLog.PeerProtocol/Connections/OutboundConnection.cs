@@ -67,7 +67,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// <summary>Reads frames until the connection closes.</summary>
     internal async Task RunAsync()
     {
-        var reason = "the other broker closed it";
+        var reason = "closed by the peer";
         try
         {
             var options = _context.Options;
@@ -76,7 +76,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         }
         catch (PeerProtocolException violation)
         {
-            reason = $"it sent {violation.Message}";
+            reason = $"the peer sent {violation.Message}";
             Log.ProtocolViolated(_context.Logger, Handshake.Peer.Node, violation.Message);
         }
         catch (Exception broken) when (broken is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
@@ -103,7 +103,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     {
         if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
         {
-            Close($"nothing was heard for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
+            Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
             return;
         }
 
@@ -135,7 +135,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
         if (Interlocked.Exchange(ref _isClosed, 1) == 1) return;
         _reason = reason;
         Sender.Close();
-        Calls.FailAll($"The connection to node {Handshake.Peer.Node} broke before the answer came: {reason}.");
+        Calls.FailAll($"The connection to node {Handshake.Peer.Node} was lost before the response arrived: {reason}.");
 
         // Dispose only the socket. That ends the pending read, and the stream must not be disposed before then.
         _socket.Dispose();
@@ -178,11 +178,11 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw Unexpected("a heartbeat");
 
-    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie) => throw Unexpected("a step towards sleep");
+    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
 
     void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) => throw Unexpected("a request");
 
-    private static PeerProtocolException Unexpected(string what) => new($"{what} on a connection that was dialled from here");
+    private static PeerProtocolException Unexpected(string what) => new($"{what}, which is not allowed on an outbound connection");
 
     /// <summary>Returns the next ping number, and times that ping's round trip unless another ping is being timed.</summary>
     private ulong TimePing()

@@ -56,7 +56,7 @@ internal sealed class OutboundLane : IAsyncDisposable
     internal void Heard(PeerIdentity peer)
     {
         if (Current is { } current && current.Handshake.Peer.NodeUuid == peer.NodeUuid && current.Handshake.Peer.Incarnation != peer.Incarnation)
-            current.Close("the other broker was restarted");
+            current.Close("the peer restarted");
         lock (_gate) _kick.TrySetResult();
     }
 
@@ -87,14 +87,14 @@ internal sealed class OutboundLane : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        Current?.Close("this broker closed it");
+        Current?.Close("closed by this broker");
         lock (_gate)
         {
-            foreach (var retired in _retiring.ToArray()) retired.Close("this broker closed it");
+            foreach (var retired in _retiring.ToArray()) retired.Close("closed by this broker");
         }
 
         await _loop;
-        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} is not a peer any more."));
+        lock (_gate) Fail(new PeerCallException($"Node {_link.Node} is no longer a peer."));
         _stop.Dispose();
     }
 
@@ -178,7 +178,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             _next = NewNext();
         }
 
-        if (_stop.IsCancellationRequested) connection.Close("this broker closed it");
+        if (_stop.IsCancellationRequested) connection.Close("closed by this broker");
 
         // The handshake may have started just before this node joined its cluster.
         if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null) connection.Retire();

@@ -64,7 +64,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         }
         catch (Exception broken) when (broken is IOException or OperationCanceledException or AuthenticationException or ConnectionAbortedException or ConnectionResetException or ObjectDisposedException)
         {
-            var reason = broken is OperationCanceledException ? "it took too long or was closed" : broken.Message;
+            var reason = broken is OperationCanceledException ? "the connection timed out or was closed" : broken.Message;
             if (!_isStopped) Log.HandshakeBroken(context.Logger, transport.RemoteEndPoint, reason);
             transport.Abort();
         }
@@ -92,7 +92,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
     internal async Task StopAsync()
     {
         _isStopped = true;
-        foreach (var connection in _connections.Keys) connection.Close("this broker closed it");
+        foreach (var connection in _connections.Keys) connection.Close("closed by this broker");
         await Task.WhenAll(_connections.Values);
     }
 
@@ -105,7 +105,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         foreach (var connection in _connections.Keys)
         {
             var other = connection.Handshake.Peer;
-            if (other.NodeUuid == peer.NodeUuid && other.Incarnation != peer.Incarnation) connection.Close("the other broker was restarted");
+            if (other.NodeUuid == peer.NodeUuid && other.Incarnation != peer.Incarnation) connection.Close("the peer restarted");
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         try
         {
             if (isAdmitted) return await handshake.AcceptAsync(stream, cancellationToken);
-            var busy = new HandshakeRejectedException(HandshakeRejectionCode.Busy, "too many connections are in their handshake: try again later");
+            var busy = new HandshakeRejectedException(HandshakeRejectionCode.Busy, "too many handshakes are in progress: retry later");
             await handshake.RefuseAsync(stream, busy, cancellationToken);
             throw busy;
         }
@@ -135,7 +135,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         using var connection = new InboundConnection(context, result, transport, input, output, liveness, countersOf(result.Peer.Node));
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections[connection] = done.Task;
-        if (_isStopped) connection.Close("this broker closed it");
+        if (_isStopped) connection.Close("closed by this broker");
         Log.Accepted(context.Logger, result.Peer.Node, $"{transport.RemoteEndPoint}", result.Lane, result.Version);
         try
         {

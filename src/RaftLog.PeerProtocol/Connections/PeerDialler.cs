@@ -77,7 +77,7 @@ internal sealed class PeerDialler(TransportContext context)
             }
             catch (OperationCanceledException) when (deadline.IsCancellationRequested)
             {
-                throw new IOException($"it did not complete the handshake within {context.Options.HandshakeTimeout.TotalMilliseconds:F0} ms");
+                throw new IOException($"handshake timeout after {context.Options.HandshakeTimeout.TotalMilliseconds:F0} ms");
             }
         }
         catch (Exception)
@@ -123,7 +123,7 @@ internal sealed class PeerDialler(TransportContext context)
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            throw new IOException($"it did not answer within {context.Options.ConnectTimeout.TotalMilliseconds:F0} ms");
+            throw new IOException($"connect timeout after {context.Options.ConnectTimeout.TotalMilliseconds:F0} ms");
         }
 
         if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, TcpNotSentLowWater, BitConverter.GetBytes(NotSentBytesMax));

@@ -99,7 +99,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new PeerCallException($"Node {Node} did not answer within {_context.Options.CallTimeout.TotalMilliseconds:F0} ms.");
+            throw new PeerCallException($"Node {Node} did not respond within the timeout of {_context.Options.CallTimeout.TotalMilliseconds:F0} ms.");
         }
     }
 
@@ -179,7 +179,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         {
             request.AddReference();
             if (!connection.Sender.TryCall(id, kind, request))
-                throw new PeerCallException($"Too much waits to be sent to node {connection.Handshake.Peer.Node}.");
+                throw new PeerCallException($"The send queue for node {connection.Handshake.Peer.Node} is full.");
             return await answer.WaitAsync(cancellationToken);
         }
         finally

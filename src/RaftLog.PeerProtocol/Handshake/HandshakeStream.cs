@@ -42,7 +42,7 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         var length = HandshakeCodec.PrefixBytes + bodyBytes;
         if (buffer.Length < length) return null;
         var message = buffer.Slice(0, length).ToArray();
-        if (!HandshakeCodec.IsIntact(message)) throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message is damaged");
+        if (!HandshakeCodec.IsIntact(message)) throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message is corrupt");
         return message;
     }
 
@@ -52,16 +52,16 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         if (actual == type) return message;
         if (actual == HandshakeCodec.RefusalType && HandshakeCodec.TryReadRefusal(message, out var refusal))
             throw new HandshakeRejectedException(refusal!.Code, refusal.Text) { IsFromPeer = true };
-        throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message is out of turn");
+        throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message arrived out of order");
     }
 
     private static HandshakeRejectedException Foreign(ReadOnlySpan<byte> start)
     {
         var what = ForeignProtocol.Recognise(start) switch
         {
-            "TLS" => "it speaks TLS and this end does not: enable TLS between brokers on all of them, or on none",
-            "HTTP" => "it speaks HTTP: this port is for brokers only",
-            _ => "it does not speak RaftLog's peer protocol: check that address and port are those of a broker's peer listener",
+            "TLS" => "the remote end uses TLS and this broker does not: enable inter-broker TLS on all brokers or on none",
+            "HTTP" => "the remote end uses HTTP, but this port is for inter-broker traffic only",
+            _ => "the remote end does not use RaftLog's peer protocol: check that the address and port belong to a broker's peer listener",
         };
         return new HandshakeRejectedException(HandshakeRejectionCode.Malformed, what);
     }

@@ -89,14 +89,14 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         if (version == 0)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.Version, Text(
-                $"node {self.Node} speaks versions {versions} of the peer protocol and node {hello.Self.Node} versions {hello.Versions}: upgrade the older one, one release at a time"));
+                $"node {self.Node} supports peer protocol versions {versions}, but node {hello.Self.Node} supports versions {hello.Versions}: upgrade the older broker, one release at a time"));
         }
 
         JudgeIdentity(hello.Self);
         if (hello.Expected != self.Node)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
-                $"this address is node {self.Node}'s, not node {hello.Expected}'s: correct the addresses of the brokers"));
+                $"this address belongs to node {self.Node}, not node {hello.Expected}: correct the addresses of the brokers"));
         }
 
         JudgeSecret(hello.HasSecret, hello.Self.Node);
@@ -110,7 +110,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         if (challenge.Self.Node != expected)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
-                $"node {challenge.Self.Node} answers where node {expected} should: correct the addresses of the brokers"));
+                $"expected node {expected} at this address, but found node {challenge.Self.Node}: correct the addresses of the brokers"));
         }
 
         JudgeSecret(challenge.HasSecret, challenge.Self.Node);
@@ -121,8 +121,8 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         if (peer.Node == self.Node || peer.NodeUuid == self.NodeUuid)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.Self, peer.Incarnation == self.Incarnation
-                ? Text($"node {self.Node} dialled itself: correct the addresses of the brokers")
-                : Text($"both ends say they are node {self.Node}: give every broker a node.id and a data directory of its own"));
+                ? Text($"node {self.Node} connected to itself: correct the addresses of the brokers")
+                : Text($"both brokers claim to be node {self.Node}: give every broker a unique node.id and its own data directory"));
         }
 
         if (peer.ClusterId is not null && self.ClusterId is not null && !string.Equals(peer.ClusterId, self.ClusterId, StringComparison.Ordinal))
@@ -136,7 +136,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
     {
         if (hasSecret == secret is not null) return;
         throw new HandshakeRejectedException(HandshakeRejectionCode.Secret, Text(
-            $"node {(hasSecret ? self.Node : peer)} has no shared secret and node {(hasSecret ? peer : self.Node)} has one: configure the same on every broker"));
+            $"node {(hasSecret ? self.Node : peer)} has no shared secret and node {(hasSecret ? peer : self.Node)} has one: configure the same secret on every broker"));
     }
 
     private static void Require(byte[] message, byte[] proof)
@@ -144,13 +144,13 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         if (!HandshakeCodec.TryReadProof(message, out var given) || !SecretProof.AreEqual(given, proof))
         {
             throw new HandshakeRejectedException(
-                HandshakeRejectionCode.Secret, "the shared secrets of the two brokers differ: configure the same on every broker");
+                HandshakeRejectionCode.Secret, "the shared secrets of the two brokers differ: configure the same secret on every broker");
         }
     }
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
-    private static HandshakeRejectedException Malformed() => new(HandshakeRejectionCode.Malformed, "a handshake message makes no sense");
+    private static HandshakeRejectedException Malformed() => new(HandshakeRejectionCode.Malformed, "a handshake message is malformed");
 
     private static byte[] NewNonce() => RandomNumberGenerator.GetBytes(HandshakeCodec.NonceBytes);
 }
