@@ -19,8 +19,8 @@ public sealed record DormancyOptions
     /// <exception cref="ArgumentException">A value is out of range; the message gives the limit.</exception>
     public void Validate()
     {
-        if (LapseTicks < 1) throw new ArgumentException("At least 1 tick.", nameof(LapseTicks));
+        if (LapseTicks < 1) throw new ArgumentException("The value must be at least 1 tick.", nameof(LapseTicks));
         if (JitterTicks is < 0 or > 1_000_000) throw new ArgumentException("0 to 1,000,000 ticks.", nameof(JitterTicks));
-        if (MismatchesMax < 1) throw new ArgumentException("At least 1.", nameof(MismatchesMax));
+        if (MismatchesMax < 1) throw new ArgumentException("The value must be at least 1.", nameof(MismatchesMax));
     }
 }

@@ -7,4 +7,4 @@ namespace RaftLog.Raft;
 /// twice. Only this replica is affected.
 /// </summary>
 public sealed class InvalidHardStateException(Term recorded, Term inLog)
-    : Exception($"The hard state says term {recorded}, but the log ends in term {inLog}: the record of term and vote was lost.");
+    : Exception($"The hard state has term {recorded}, but the log ends in term {inLog}: the persisted term and vote were lost.");

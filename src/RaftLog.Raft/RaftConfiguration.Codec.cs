@@ -26,7 +26,7 @@ public sealed partial record RaftConfiguration
     /// <exception cref="ArgumentException">The destination is too short.</exception>
     public void WriteTo(Span<byte> destination)
     {
-        if (destination.Length < EncodedLength) throw new ArgumentException("Too short.", nameof(destination));
+        if (destination.Length < EncodedLength) throw new ArgumentException("The destination is shorter than EncodedLength.", nameof(destination));
         Invariant.Check(Defect() is null);
         destination[0] = FormatVersion;
         BinaryPrimitives.WriteUInt16BigEndian(destination[1..], (ushort)Voters.Count);

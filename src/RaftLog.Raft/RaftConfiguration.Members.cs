@@ -118,13 +118,13 @@ public sealed partial record RaftConfiguration
     /// <summary>Returns a validation error, or null if the member lists are valid.</summary>
     internal string? Defect()
     {
-        if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0)) return "A configuration needs a voter with a copy of the log.";
+        if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0)) return "A configuration needs at least one voter that is not a witness.";
         if (Voters.Count + OutgoingVoters.Count + Learners.Count > MembersMax) return "A configuration has too many members.";
         foreach (var list in (ReadOnlySpan<IReadOnlyList<Member>>)[Voters, OutgoingVoters, Learners])
         {
             for (var i = 0; i < list.Count; i++)
             {
-                if (list[i].Node.IsNone) return "A member has no node.";
+                if (list[i].Node.IsNone) return "A member has no node id.";
                 if (Find(list, list[i].Node) != list[i] || CountOf(list, list[i].Node) > 1) return "A node is listed twice.";
                 if (Find(list[i].Node) != list[i]) return "A node has two replica uuids.";
             }

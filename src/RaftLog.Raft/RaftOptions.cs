@@ -100,6 +100,6 @@ public sealed record RaftOptions
 
     private static void Require(bool holds, string name)
     {
-        if (!holds) throw new ArgumentException($"{name} is outside the bounds its documentation states.", name);
+        if (!holds) throw new ArgumentException($"{name} is outside its documented range.", name);
     }
 }
