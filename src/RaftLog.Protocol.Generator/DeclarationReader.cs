@@ -31,7 +31,7 @@ internal sealed class DeclarationReader
         if (Named(attribute, "Flexible") is string flexible)
         {
             if (VersionSpan.TryParse(flexible, out var span) && span.High == VersionSpan.Open) _flexibleFrom = span.Low;
-            else Error(symbol, $"'{flexible}' does not say where flexible versions begin, such as \"9+\".");
+            else Error(symbol, $"'{flexible}' is not an open-ended range of flexible versions such as \"9+\".");
         }
 
         if (symbol.ContainingType is not null) Error(symbol, "A message must not be nested in another type.");
@@ -84,7 +84,7 @@ internal sealed class DeclarationReader
 
         var type = property.Type;
         var isNullable = property.NullableAnnotation == NullableAnnotation.Annotated || IsNullableValue(type);
-        if (TypeOf(Unwrap(type)) is not { } shape) return Error(property, $"{type.ToDisplayString()} has no form on the wire.");
+        if (TypeOf(Unwrap(type)) is not { } shape) return Error(property, $"{type.ToDisplayString()} has no wire encoding.");
         if (shape.Kind != WireKind.Records && isNullable == nullIn.IsEmpty)
         {
             return Error(property, "The property's type and its Nullable versions contradict each other.");
@@ -123,7 +123,7 @@ internal sealed class DeclarationReader
             var literal = constant.ToCSharpString();
             if (field.Kind is WireKind.Bytes or WireKind.Records or WireKind.Row or WireKind.Uuid || field.IsList)
             {
-                Error(property, "Only numbers, booleans and strings can state a default.");
+                Error(property, "Only numbers, booleans and strings can declare a default.");
             }
 
             return field.Enum is not null || field.Kind is WireKind.Int8 or WireKind.Int16 or WireKind.UInt16

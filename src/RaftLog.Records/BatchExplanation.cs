@@ -10,8 +10,8 @@ public static class BatchExplanation
     public static string Of(BatchValidationResult result, ReadOnlySpan<byte> records, in BatchValidationRules rules) => result switch
     {
         BatchValidationResult.Valid => "The batch is valid.",
-        BatchValidationResult.Empty => "A produce request must have exactly one record batch for each partition, not none.",
-        BatchValidationResult.Truncated => $"The record batch has {records.Length} bytes, fewer than its header takes or its length field says.",
+        BatchValidationResult.Empty => "A produce request must have exactly one record batch for each partition, but this partition has none.",
+        BatchValidationResult.Truncated => $"The record batch is truncated: it has {records.Length} bytes, fewer than its header or length field requires.",
         BatchValidationResult.MagicObsolete =>
             $"Message format {records[RecordBatchHeader.MagicAt]} is not supported; send record batches (magic 2).",
         BatchValidationResult.MagicUnknown => $"The batch has an unknown message format (magic {records[RecordBatchHeader.MagicAt]}).",
@@ -26,32 +26,32 @@ public static class BatchExplanation
                 $"A produce request must have exactly one record batch for each partition; {records.Length - header.TotalBytes} bytes follow the first.",
             BatchValidationResult.LengthInvalid => $"The record batch's length field is {header.BatchLength}, which is smaller than a batch header.",
             BatchValidationResult.TooLarge =>
-                $"The record batch has {header.TotalBytes} bytes; the topic takes {rules.BatchBytesMax} at most (max.message.bytes).",
-            BatchValidationResult.CrcMismatch => $"The record batch's CRC is {header.Crc:x8}, that of its bytes {RecordBatch.ComputeCrc(records):x8}.",
-            BatchValidationResult.BaseOffsetNotZero => $"The base offset of a produced record batch must be 0, is {header.BaseOffset.Value}.",
-            BatchValidationResult.AttributesInvalid => $"The record batch sets attribute bits that have no meaning (0x{(short)header.Attributes:x4}).",
+                $"The record batch has {header.TotalBytes} bytes; the topic accepts at most {rules.BatchBytesMax} (max.message.bytes).",
+            BatchValidationResult.CrcMismatch => $"The record batch is corrupt: stored CRC {header.Crc:x8}, computed CRC {RecordBatch.ComputeCrc(records):x8}.",
+            BatchValidationResult.BaseOffsetNotZero => $"The base offset of a produced record batch must be 0, but is {header.BaseOffset.Value}.",
+            BatchValidationResult.AttributesInvalid => $"The record batch sets unknown attribute bits (0x{(short)header.Attributes:x4}).",
             BatchValidationResult.DeleteHorizonSet => "Clients may not set a batch's delete horizon.",
             BatchValidationResult.ControlBatch => "Clients may not write control batches.",
             BatchValidationResult.LogAppendTimeSet => "Clients may not set a batch's timestamp type to LogAppendTime.",
-            BatchValidationResult.CodecUnknown => $"The record batch names the compression codec {(int)header.Codec}, which does not exist.",
+            BatchValidationResult.CodecUnknown => $"The record batch uses unknown compression codec {(int)header.Codec}.",
             BatchValidationResult.CodecNotAllowed => "zstd needs produce request version 7 or later.",
             BatchValidationResult.RecordsCountInvalid =>
-                $"The batch's record count must be positive and one more than its last offset delta ({header.LastOffsetDelta}), is {header.RecordsCount}.",
+                $"The batch's record count must be positive and one more than its last offset delta ({header.LastOffsetDelta}), but is {header.RecordsCount}.",
             BatchValidationResult.ProducerEpochInvalid => $"A batch with a producer id needs a producer epoch of 0 or more, not {header.ProducerEpoch}.",
             BatchValidationResult.BaseSequenceInvalid => $"A batch with a producer id needs a base sequence of 0 or more, not {header.BaseSequence}.",
             BatchValidationResult.TransactionalWithoutProducerId => "A transactional batch needs a producer id.",
-            BatchValidationResult.TransactionalNotAllowed => "A transactional batch needs a request with a transactional id that the client may write with, and a cluster whose brokers all support transactions.",
+            BatchValidationResult.TransactionalNotAllowed => "A transactional batch requires a transactional id that the client is authorized to write to, and transaction support on every broker.",
             BatchValidationResult.CompressionInvalid when header.Codec == CompressionCodec.Lz4 =>
-                "The batch's records cannot be decompressed by all clients: Java needs one whole lz4 frame of version 1 with independent blocks, no"
-                + " dictionary and a right header checksum.",
+                "The batch's records cannot be decompressed by all clients: the Java client requires one complete lz4 frame of version 1 with independent blocks, no"
+                + " dictionary and a valid header checksum.",
             BatchValidationResult.CompressionInvalid => $"The batch's records cannot be decompressed ({header.Codec}).",
             BatchValidationResult.DecompressedTooLarge =>
-                $"The batch's records decompress to more than {rules.DecompressedBytesMax} bytes, which is the most that a broker takes.",
+                $"The batch's records decompress to more than {rules.DecompressedBytesMax} bytes, the broker's limit.",
             BatchValidationResult.RecordMalformed => "The batch's records are malformed.",
             BatchValidationResult.OffsetDeltaNotSequential => "The offset deltas of a batch's records must be 0, 1, 2 and so on.",
             BatchValidationResult.KeyMissing => "A compacted topic cannot accept a record without key.",
             BatchValidationResult.TimestampOutOfRange =>
                 $"The timestamps of a batch's records must be within [{rules.EarliestMs}, {rules.LatestMs}].",
-            _ => "The batch was refused.",
+            _ => "The batch was rejected.",
         };
 }

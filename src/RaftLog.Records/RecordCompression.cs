@@ -37,7 +37,7 @@ public static class RecordCompression
             case CompressionCodec.Snappy: CompressSnappy(source, destination); break;
             case CompressionCodec.Lz4: CompressLz4(source, destination, level); break;
             case CompressionCodec.Zstd: CompressZstd(source, destination, level); break;
-            default: throw new ArgumentOutOfRangeException(nameof(codec), codec, "No such codec.");
+            default: throw new ArgumentOutOfRangeException(nameof(codec), codec, "Unknown compression codec.");
         }
     }
 

@@ -7,19 +7,19 @@ internal static class Malformed
 {
     [DoesNotReturn]
     internal static void Truncated(int wanted, int left) =>
-        throw new MalformedMessageException($"The message ends early: {wanted} more bytes expected, {left} left.");
+        throw new MalformedMessageException($"The message is truncated: {wanted} more bytes expected, {left} left.");
 
     [DoesNotReturn]
-    internal static void VarintTooLong() => throw new MalformedMessageException("A variable-length number does not fit its type.");
+    internal static void VarintTooLong() => throw new MalformedMessageException("A varint overflows its type.");
 
     [DoesNotReturn]
-    internal static void NullNotAllowed() => throw new MalformedMessageException("A field that may not be null is null.");
+    internal static void NullNotAllowed() => throw new MalformedMessageException("A non-nullable field is null.");
 
     [DoesNotReturn]
-    internal static void BadLength(long length) => throw new MalformedMessageException($"A length of {length} is impossible here.");
+    internal static void BadLength(long length) => throw new MalformedMessageException($"Invalid length {length}.");
 
     [DoesNotReturn]
-    internal static void BadCount(long count) => throw new MalformedMessageException($"A count of {count} is impossible here.");
+    internal static void BadCount(long count) => throw new MalformedMessageException($"Invalid element count {count}.");
 
     [DoesNotReturn]
     internal static void BadPresence(int mark) =>
@@ -35,9 +35,9 @@ internal static class Malformed
 
     [DoesNotReturn]
     internal static void BudgetExceeded() =>
-        throw new MalformedMessageException("Decoding this message would take far more memory than its size justifies.");
+        throw new MalformedMessageException("Decoding this message would exceed the memory limit for a message of its size.");
 
     [DoesNotReturn]
     internal static void TooManyElements(long count, long countMax) =>
-        throw new MalformedMessageException($"It has at least {count} elements (topics, partitions, groups and so on), and at most {countMax} are accepted. Split it up.");
+        throw new MalformedMessageException($"The message has at least {count} elements (topics, partitions, groups and so on), and at most {countMax} are accepted. Split it into smaller requests.");
 }

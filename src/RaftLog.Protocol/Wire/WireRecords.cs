@@ -41,7 +41,7 @@ public readonly struct WireRecords : IEquatable<WireRecords>
     /// <summary>The bytes; empty when null. Always available for a decoded value.</summary>
     /// <exception cref="InvalidOperationException">The value is a source, which can only be written.</exception>
     public ReadOnlyMemory<byte> Bytes =>
-        _source is null ? _bytes : throw new InvalidOperationException("These records are a source: they can be written, not read.");
+        _source is null ? _bytes : throw new InvalidOperationException("Records backed by an IRecordsSource can be written but not read.");
 
     /// <summary>Writes the bytes, without a length prefix.</summary>
     public void WriteTo(IBufferWriter<byte> output)

@@ -55,28 +55,28 @@ public static class WireSize
     /// <summary>Throws for a null row in a version where it is not nullable.</summary>
     [DoesNotReturn]
     public static void ThrowNullRow(string field) =>
-        throw new MessageNotEncodableException($"{field} is null, which this version has no way to say.");
+        throw new MessageNotEncodableException($"{field} is null, but is not nullable in this version.");
 
     /// <summary>Throws for a field that is set but missing from the version being written.</summary>
     [DoesNotReturn]
     public static void ThrowNotCarried(string field, short version) =>
-        throw new MessageNotEncodableException($"{field} is set, but version {version} does not carry it.");
+        throw new MessageNotEncodableException($"{field} is set, but version {version} does not support it.");
 
     /// <summary>Throws for an attempt to write an undeclared version.</summary>
     [DoesNotReturn]
     public static void ThrowVersion(string message, short version, VersionRange versions) =>
-        throw new MessageNotEncodableException($"{message} has no version {version}; it has {versions}.");
+        throw new MessageNotEncodableException($"{message} has no version {version}; the supported versions are {versions}.");
 
     /// <summary>Throws for an attempt to read an undeclared version. Callers must validate the version first.</summary>
     [DoesNotReturn]
     public static void ThrowUnreadableVersion(string message, short version, VersionRange versions) =>
-        throw new ArgumentOutOfRangeException(nameof(version), version, $"{message} has versions {versions}.");
+        throw new ArgumentOutOfRangeException(nameof(version), version, $"{message} supports versions {versions}.");
 
     private static int OfLength(int length, bool flexible) => flexible ? OfUnsignedVarint((uint)length + 1) : 4;
 
     private static int OfNull(int size, bool nullable)
     {
-        if (!nullable) throw new MessageNotEncodableException("A null where this version has no way to say it.");
+        if (!nullable) throw new MessageNotEncodableException("A field is null, but is not nullable in this version.");
         return size;
     }
 
