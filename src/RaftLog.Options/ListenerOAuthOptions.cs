@@ -12,11 +12,19 @@ public sealed class ListenerOAuthOptions
     /// <summary>Additional accepted audiences. A token must match at least one configured audience.</summary>
     public List<string> Audiences { get; set; } = [];
 
-    /// <summary>A file with the issuer's public keys, as a JWK set. Without this and <see cref="KeysUrl"/>, OpenID Connect discovery finds the keys.</summary>
-    public string? KeysFile { get; set; }
+    /// <summary>A file with the issuer's public keys, as a JWK set. Without this and <see cref="JwksUrl"/>, OpenID Connect discovery finds the keys.</summary>
+    public string? JwksFile { get; set; }
+
+    /// <summary>The former name of <see cref="JwksFile"/>.</summary>
+    [Obsolete("Use JwksFile")]
+    public string? KeysFile { get => JwksFile; set => JwksFile = value; }
 
     /// <summary>The issuer's JWKS URL. It must use <c>https</c>, or <c>http</c> on a loopback address.</summary>
-    public string? KeysUrl { get; set; }
+    public string? JwksUrl { get; set; }
+
+    /// <summary>The former name of <see cref="JwksUrl"/>.</summary>
+    [Obsolete("Use JwksUrl")]
+    public string? KeysUrl { get => JwksUrl; set => JwksUrl = value; }
 
     /// <summary>The claim that holds the user's name.</summary>
     public string NameClaim { get; set; } = "sub";

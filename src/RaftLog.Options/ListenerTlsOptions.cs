@@ -25,7 +25,11 @@ public sealed class ListenerTlsOptions
     /// A PEM file with revoked certificates or CRLs for the CAs in <see cref="Ca"/>; it may be empty. Connections that used a revoked certificate are
     /// closed within seconds. Null for none.
     /// </summary>
-    public string? Withdrawn { get; set; }
+    public string? Revoked { get; set; }
+
+    /// <summary>The former name of <see cref="Revoked"/>.</summary>
+    [Obsolete("Use Revoked")]
+    public string? Withdrawn { get => Revoked; set => Revoked = value; }
 
     /// <summary>
     /// Kafka's <c>ssl.principal.mapping.rules</c>, which map a client certificate's subject to a principal name:
