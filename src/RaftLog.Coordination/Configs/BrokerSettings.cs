@@ -1,5 +1,4 @@
 using System.Globalization;
-using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 
 namespace RaftLog.Coordination.Configs;
@@ -114,10 +113,6 @@ public sealed record BrokerSettings
 
     /// <summary>The transaction coordinator settings.</summary>
     public required TransactionSettings Transactions { get; init; }
-
-    /// <summary>Returns an internal topic's configured replication factor, before it is capped at the number of seed brokers.</summary>
-    internal short ReplicationFactorOf(string internalTopic) =>
-        internalTopic == TopicNames.TransactionState ? TransactionTopicReplicationFactor : OffsetsTopicReplicationFactor;
 
     /// <summary>Parses the text that <paramref name="value"/> returns for each config name. Values were validated when they were set.</summary>
     internal static BrokerSettings Resolve(Func<string, string> value)

@@ -72,7 +72,7 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
         var moves = new Reassignment(image);
         foreach (var topic in image.TopicsByName.Values.Where(static topic => topic.IsInternal))
         {
-            var wanted = settings.ReplicationFactorOf(topic.Name);
+            var wanted = TopicCreation.InternalReplicationFactor(topic.Name, settings);
             moves.Raise(topic, Math.Min(wanted, image.MetadataVoters.Count), Math.Min(wanted, Math.Min(voters, image.Brokers.Count)));
         }
 

@@ -37,6 +37,10 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         return new(validateOnly ? [] : [.. _records], [.. _results]);
     }
 
+    /// <summary>Returns an internal topic's configured replication factor, before it is capped at the number of seed brokers.</summary>
+    public static short InternalReplicationFactor(string name, BrokerSettings settings) =>
+        name == TopicNames.TransactionState ? settings.TransactionTopicReplicationFactor : settings.OffsetsTopicReplicationFactor;
+
     /// <summary>Creates a coordinator's internal topic with the configured replication factor, capped at the number of seed brokers.</summary>
     public Decision<CreateTopicResult> DecideInternal(string name, Guid id, int seedBrokers)
     {
@@ -49,7 +53,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             Id = id,
             Partitions = isTransactions ? _defaults.TransactionTopicPartitions : _defaults.OffsetsTopicPartitions,
             // The caller retries until enough brokers are registered (ADR 0008).
-            ReplicationFactor = (short)Math.Min(_defaults.ReplicationFactorOf(name), Math.Max(1, seedBrokers)),
+            ReplicationFactor = (short)Math.Min(InternalReplicationFactor(name, _defaults), Math.Max(1, seedBrokers)),
             Configs =
             [
                 new(TopicConfigs.CleanupPolicy, "compact"),
