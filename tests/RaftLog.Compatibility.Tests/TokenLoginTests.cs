@@ -66,7 +66,7 @@ public sealed class TokenLoginTests : IAsyncLifetime
     {
         options.Listeners[0].Security = ListenerSecurity.SaslPlaintext;
         options.Listeners[0].Sasl.Mechanisms = [ListenerSaslMechanism.OAuthBearer];
-        options.Listeners[0].Sasl.OAuth = new() { Issuer = "https://issuer.test", Audience = "raftlog", KeysUrl = _issuer.Urls.First() + "/keys" };
+        options.Listeners[0].Sasl.OAuth = new() { Issuer = "https://issuer.test", Audience = "raftlog", JwksUrl = _issuer.Urls.First() + "/keys" };
     });
 
     private void LogIn(ClientConfig config)

@@ -104,7 +104,7 @@ public class AdmissionTests
         var closed = await Record.ExceptionAsync(async () => Assert.Equal(0, await client.GetStream().ReadAsync(new byte[1], Token)));
 
         Assert.True(closed is null or IOException);
-        await b.LoggedAsync(LogLevel.Warning, "took too long");
+        await b.LoggedAsync(LogLevel.Warning, "timed out");
         Assert.Single(b.Logs.Of(LogLevel.Warning));
     }
 
@@ -165,7 +165,7 @@ public class AdmissionTests
 
         await Record.ExceptionAsync(() => client.GetStream().CopyToAsync(Stream.Null, Token));
 
-        Assert.Contains("Closing the connection with peer[1]", Assert.Single(b.Logs.Of(LogLevel.Error)), StringComparison.Ordinal);
+        Assert.Contains("Protocol violation by peer[1]", Assert.Single(b.Logs.Of(LogLevel.Error)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public class CallTests
         var failure = await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, Token));
         await cancelled.Task.WaitAsync(Token);
 
-        Assert.Contains("broke before the answer came", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("was lost before the response arrived", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public class CallTests
         mayAnswer.SetResult();
         var answer = await a.Transport.CallAsync(b.Node, 3, default, Token);
 
-        Assert.Contains("did not answer within 100 ms", late.Message, StringComparison.Ordinal);
+        Assert.Contains("did not respond within the timeout of 100 ms", late.Message, StringComparison.Ordinal);
         Assert.Equal(3, answer.Span[0]);
         Assert.Equal(0, a.Status.Reconnects);
     }

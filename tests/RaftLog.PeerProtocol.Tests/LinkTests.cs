@@ -107,7 +107,7 @@ public class LinkTests
         await a.Pulse.UntilAsync(() => !a.Status.IsConnected && !a.Status.IsBulkConnected, "the silence");
 
         await a.LoggedAsync(LogLevel.Warning, "lost");
-        Assert.Contains("nothing was heard for 500 ms", a.Logs.Lines.First(static line => line.Event == 3002).Text, StringComparison.Ordinal);
+        Assert.Contains("no data received for 500 ms", a.Logs.Lines.First(static line => line.Event == 3002).Text, StringComparison.Ordinal);
         proxy.Heal();
         await a.UntilConnectedAsync();
     }

@@ -118,7 +118,7 @@ public sealed class TlsTests : IDisposable
 
         await Assert.ThrowsAsync<PeerCallException>(() => a.Transport.CallAsync(b.Node, 1, default, TestContext.Current.CancellationToken));
 
-        await b.LoggedAsync(LogLevel.Warning, "it speaks TLS");
+        await b.LoggedAsync(LogLevel.Warning, "the remote end uses TLS");
     }
 
     public void Dispose()

@@ -58,11 +58,11 @@ public sealed class GeneratorTests
     [Theory]
     [InlineData("""[WireRecord("x")] partial class R { [Field("0+")] public partial int A { get; set; } }""", "'x' is not a closed range")]
     [InlineData("""[WireRecord("0+")] partial class R { [Field("0+")] public partial int A { get; set; } }""", "'0+' is not a closed range")]
-    [InlineData("""[WireRecord("0", Flexible = "1")] partial class R;""", "does not say where flexible versions begin")]
+    [InlineData("""[WireRecord("0", Flexible = "1")] partial class R;""", "is not an open-ended range of flexible versions")]
     [InlineData("""[WireRecord("0-1")] partial class R { [Field("2+")] public partial int A { get; set; } }""", "No version of the message")]
     [InlineData(
         """[WireRecord("0")] partial class R { [Field("0+")] public partial decimal A { get; set; } }""",
-        "decimal has no form on the wire")]
+        "decimal has no wire encoding")]
     [InlineData("""[WireRecord("0")] partial class R { [Field("0+")] public int A { get; set; } }""", "must be a partial property")]
     [InlineData("""[WireRecord("0")] partial class R { [Field("0+")] public partial string? A { get; set; } }""", "contradict")]
     [InlineData("""[WireRecord("0")] partial class R { [Field("0+", Nullable = "0+")] public partial int A { get; set; } }""", "contradict")]

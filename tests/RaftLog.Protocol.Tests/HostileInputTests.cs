@@ -99,7 +99,7 @@ public sealed class HostileInputTests
 
         var refusal = Assert.Throws<MalformedMessageException>(() =>
             WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004c {new string('0', 300)}"), 1));
-        Assert.Contains("count of 76", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("element count 76", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]

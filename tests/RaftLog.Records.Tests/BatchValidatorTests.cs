@@ -330,7 +330,7 @@ public class BatchValidatorTests
         string[] explanations = [.. Enum.GetValues<BatchValidationResult>().Select(result => BatchExplanation.Of(result, batch, Rules))];
 
         Assert.Equal(explanations.Length, explanations.Distinct().Count());
-        Assert.DoesNotContain("The batch was refused.", explanations);
+        Assert.DoesNotContain("The batch was rejected.", explanations);
     }
 
     [Fact]
@@ -341,7 +341,7 @@ public class BatchValidatorTests
 
         Assert.Equal(BatchValidationResult.TooLarge, BatchValidator.Validate(batch, rules, out _));
         Assert.Equal(
-            $"The record batch has {batch.Length} bytes; the topic takes 80 at most (max.message.bytes).",
+            $"The record batch has {batch.Length} bytes; the topic accepts at most 80 (max.message.bytes).",
             BatchExplanation.Of(BatchValidationResult.TooLarge, batch, rules));
     }
 

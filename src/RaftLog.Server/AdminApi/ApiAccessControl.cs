@@ -25,7 +25,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
     /// </summary>
     private bool TakesCertificates => options.Listeners.Exists(listener =>
         listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None } tls }
-        && (tls.Ca, tls.Withdrawn, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Withdrawn, options.Admin.Tls.PrincipalRules)
+        && (tls.Ca, tls.Revoked, tls.PrincipalRules) == (options.Admin.Tls.Ca, options.Admin.Tls.Revoked, options.Admin.Tls.PrincipalRules)
         && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom);
 
     /// <exception cref="ApiException">Access is denied.</exception>

@@ -46,14 +46,14 @@ internal static class AuthenticationChecks
     {
         var isOffered = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer);
         var oauth = listener.Sasl.OAuth;
-        var isDiscovered = oauth.KeysFile is null && oauth.KeysUrl is null && (oauth.Issuer is null || KeyUrl.IsSafe(oauth.Issuer));
+        var isDiscovered = oauth.JwksFile is null && oauth.JwksUrl is null && (oauth.Issuer is null || KeyUrl.IsSafe(oauth.Issuer));
         ReadOnlySpan<(string Key, bool IsSet, bool IsRequired)> keys =
         [
             ("issuer", oauth.Issuer is not null, true),
             ("audience", oauth.Audience is not null, oauth.Audiences.Count == 0),
             ("audiences", oauth.Audiences.Count > 0, false),
-            ("jwksFile", oauth.KeysFile is not null, oauth.KeysUrl is null && !isDiscovered),
-            ("jwksUrl", oauth.KeysUrl is not null, false),
+            ("jwksFile", oauth.JwksFile is not null, oauth.JwksUrl is null && !isDiscovered),
+            ("jwksUrl", oauth.JwksUrl is not null, false),
         ];
         foreach (var (key, isSet, isRequired) in keys)
         {
@@ -62,8 +62,8 @@ internal static class AuthenticationChecks
             if (!isOffered && isSet) errors.Add($"{path}.oauth.{key}", $"has no effect, because {path}.mechanisms has no OAUTHBEARER");
         }
 
-        if (isOffered && oauth.KeysUrl is not null && oauth.KeysFile is not null) errors.Add($"{path}.oauth.jwksUrl", $"conflicts with {path}.oauth.jwksFile; set only one of them");
-        if (oauth.KeysUrl is { } url && !KeyUrl.IsSafe(url))
+        if (isOffered && oauth.JwksUrl is not null && oauth.JwksFile is not null) errors.Add($"{path}.oauth.jwksUrl", $"conflicts with {path}.oauth.jwksFile; set only one of them");
+        if (oauth.JwksUrl is { } url && !KeyUrl.IsSafe(url))
             errors.Add($"{path}.oauth.jwksUrl", "must be an https URL without credentials (http is allowed only for localhost); an attacker who alters the response could authenticate as any user");
     }
 

@@ -141,7 +141,7 @@ internal static class BrokerKeys
             "Whether clients are asked for a certificate (mutual TLS). `request` also accepts clients that have none."),
         new ValueKey<ListenerTlsOptions, string?>("ca", new OptionalText(new Text("a file")), o => o.Ca, (o, v) => o.Ca = v,
             "The CAs that are trusted for client certificates, PEM. Required with `clientAuth`."),
-        new ValueKey<ListenerTlsOptions, string?>("revoked", new OptionalText(new Text("a file")), o => o.Withdrawn, (o, v) => o.Withdrawn = v,
+        new ValueKey<ListenerTlsOptions, string?>("revoked", new OptionalText(new Text("a file")), o => o.Revoked, (o, v) => o.Revoked = v,
             "Revoked client certificates, or CRLs, PEM. The file may be empty; a new entry also closes that client's open connections.")
         { Alias = "withdrawn" },
         new ValueKey<ListenerTlsOptions, string?>("principalRules", new OptionalText(new Text("a list of rules")), o => o.PrincipalRules, (o, v) => o.PrincipalRules = v,

@@ -49,7 +49,7 @@ internal static class ListenerTlsChecks
 
         ReadOnlySpan<(string, bool)> keys =
         [
-            ("ca", tls.Ca is not null), ("revoked", tls.Withdrawn is not null), ("principalRules", tls.PrincipalRules is not null),
+            ("ca", tls.Ca is not null), ("revoked", tls.Revoked is not null), ("principalRules", tls.PrincipalRules is not null),
             ("principalFrom", tls.PrincipalFrom != TlsPrincipalSource.Subject),
         ];
         foreach (var (name, isSet) in keys)
@@ -73,7 +73,7 @@ internal static class ListenerTlsChecks
 
     internal static bool IsSet(ListenerTlsOptions tls) =>
         tls.ClientAuth != TlsClientAuth.None || tls.PrincipalFrom != TlsPrincipalSource.Subject || tls.MinVersion != TlsVersion.Tls12
-        || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.Withdrawn, tls.PrincipalRules }.Any(static value => value is not null);
+        || new[] { tls.Certificate, tls.Key, tls.PasswordFile, tls.Ca, tls.Revoked, tls.PrincipalRules }.Any(static value => value is not null);
 
     private static string Word(ListenerSecurity security) => BrokerKeys.Security.Format(security);
 }

@@ -110,7 +110,7 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         new(section, options.Certificate ?? "", options.Key, options.ClientAuth == TlsClientAuth.None ? null : options.Ca)
         {
             PasswordFile = options.PasswordFile,
-            Withdrawn = options.Withdrawn,
+            Withdrawn = options.Revoked,
             IsForClients = true,
         };
 

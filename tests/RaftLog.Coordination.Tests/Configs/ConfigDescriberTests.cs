@@ -162,7 +162,7 @@ public class ConfigDescriberTests
 
         var description = new ConfigDescriber(controller.Lookup).Describe(controller.Image, Topic, ["retention.ms"], false, true);
 
-        Assert.Contains("-1 for ever", description.Configs[0].Documentation, StringComparison.Ordinal);
+        Assert.Contains("-1 for no limit", description.Configs[0].Documentation, StringComparison.Ordinal);
     }
 
     [Fact]

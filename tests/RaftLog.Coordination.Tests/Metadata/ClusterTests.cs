@@ -76,7 +76,7 @@ public class ClusterTests
         var result = controller.Machine.DecideRegisterBroker(Controller.Broker(2) with { FormatLevelMin = 2, FormatLevelMax = 3 }).Result;
 
         Controller.AssertRefused(
-            ErrorCode.UnsupportedVersion, "Broker 2 runs format levels 2 to 3; this cluster is at 1. Start it with the release that the other brokers run.", result.Error, result.Message);
+            ErrorCode.UnsupportedVersion, "Broker 2 supports format levels 2 to 3; this cluster is at 1. Start it with the release that the other brokers run.", result.Error, result.Message);
     }
 
     [Fact]

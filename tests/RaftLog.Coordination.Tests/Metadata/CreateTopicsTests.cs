@@ -159,7 +159,7 @@ public class CreateTopicsTests
         var refused = controller.Run(controller.Machine.DecideCreateTopics([controller.New("a", 10_000), controller.New("b", 1)], false));
         Assert.All(refused, static r => Controller.AssertRefused(
             ErrorCode.PolicyViolation,
-            "Excessively large number of partitions per request. It asks for 10001, and 10000 are the most.",
+            "Excessively large number of partitions per request. Requested 10001; the maximum is 10000.",
             r.Error,
             r.Message));
 

@@ -156,7 +156,7 @@ public class DeleteAndGrowTests
     [InlineData("t", 4, ErrorCode.InvalidPartitions, "Topic already has 4 partition(s).")]
     [InlineData("t", 2, ErrorCode.InvalidPartitions, "The topic t currently has 4 partition(s); 2 would not be an increase.")]
     [InlineData("t", -1, ErrorCode.InvalidPartitions, "The topic t currently has 4 partition(s); -1 would not be an increase.")]
-    [InlineData("t", 20_000, ErrorCode.PolicyViolation, "Excessively large number of partitions per request. It asks for 19996, and 10000 are the most.")]
+    [InlineData("t", 20_000, ErrorCode.PolicyViolation, "Excessively large number of partitions per request. Requested 19996; the maximum is 10000.")]
     [InlineData("u", 5, ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition.")]
     public void A_growth_that_is_none_is_refused(string topic, int count, ErrorCode error, string text)
     {

@@ -60,9 +60,9 @@ public class UncleanElectionTests
         var witness = Log(4, lastIndex: 99) with { Replica = _controller.Identity(4).AsWitness() };
 
         Assert.Equal(5, Elect(witness, Log(5)).Survivor!.Replica.Node.Value);
-        AssertRefused("no live broker has a sound log", witness);
-        AssertRefused("no live broker has a sound log", Log(4) with { IsDamaged = true });
-        AssertRefused("no live broker has a sound log", Log(4, lastIndex: 0) with { IsRefilling = true });
+        AssertRefused("no live broker has an intact log", witness);
+        AssertRefused("no live broker has an intact log", Log(4) with { IsDamaged = true });
+        AssertRefused("no live broker has an intact log", Log(4, lastIndex: 0) with { IsRefilling = true });
     }
 
     [Theory]
@@ -103,8 +103,8 @@ public class UncleanElectionTests
     [Fact]
     public void A_group_that_can_elect_a_leader_without_loss_is_left_to_do_so()
     {
-        AssertRefused("A majority of its voters is there", Log(1), Log(4), Log(5));
-        AssertRefused("A majority of its voters is there", [.. Enumerable.Range(1, 5).Select(id => Log(id) with { IsSuspect = true })]);
+        AssertRefused("A majority of the partition's voters is available", Log(1), Log(4), Log(5));
+        AssertRefused("A majority of the partition's voters is available", [.. Enumerable.Range(1, 5).Select(id => Log(id) with { IsSuspect = true })]);
 
         var suspects = Enumerable.Range(1, 4).Select(id => Log(id) with { IsSuspect = true }).ToArray();
         Assert.Equal(ErrorCode.None, Elect(suspects).Error);
@@ -115,7 +115,7 @@ public class UncleanElectionTests
     {
         var restored = Log(5) with { IsSuspect = true, Voters = [_controller.Identity(5)] };
 
-        AssertRefused("A majority of its voters is there", restored);
+        AssertRefused("A majority of the partition's voters is available", restored);
         Assert.Equal(ErrorCode.None, Elect(restored with { HasMissedConfiguration = true }).Error);
     }
 
@@ -137,7 +137,7 @@ public class UncleanElectionTests
         var result = Assert.Single(_controller.Machine.DecideUncleanElection([("t", 0)], new([Log(5)], [4, 77])).Result);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.StartsWith("Brokers 4 live and have not said what they hold", result.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Brokers 4 are alive but have not reported their log positions", result.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -149,7 +149,7 @@ public class UncleanElectionTests
         var result = Assert.Single(_controller.Machine.DecideUncleanElection([("t", 0)], survey).Result);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.StartsWith("A leader was elected just now", result.Message, StringComparison.Ordinal);
+        Assert.StartsWith("A leader was just elected", result.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -175,7 +175,7 @@ public class UncleanElectionTests
         var result = Assert.Single(old.DecideUncleanElection([("t", 0)], ReplicaSurvey.None).Result);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.StartsWith("Brokers 1 are registered with a release that knows no unclean election", result.Message, StringComparison.Ordinal);
+        Assert.StartsWith("Brokers 1 are registered with a release that does not support unclean election", result.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -190,7 +190,7 @@ public class UncleanElectionTests
 
         Assert.False(_controller.Partition("single").IsPlacedOn(_controller.Identity(1)));
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, result.Error);
-        Assert.EndsWith("no live broker has a sound log of it.", result.Message, StringComparison.Ordinal);
+        Assert.EndsWith("no live broker has an intact log for the partition.", result.Message, StringComparison.Ordinal);
     }
 
     [Fact]

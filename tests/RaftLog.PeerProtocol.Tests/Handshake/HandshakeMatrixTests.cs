@@ -21,7 +21,7 @@ public class HandshakeMatrixTests
         { "dialler without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
         { "acceptor without secret", (int)HandshakeRejectionCode.Secret, true, "configure the same" },
         { "other node expected", (int)HandshakeRejectionCode.WrongNode, true, "correct the addresses" },
-        { "itself", (int)HandshakeRejectionCode.Self, true, "dialled itself" },
+        { "itself", (int)HandshakeRejectionCode.Self, true, "connected to itself" },
         { "same node id", (int)HandshakeRejectionCode.Self, true, "node.id" },
         { "same data directory", (int)HandshakeRejectionCode.Self, true, "data directory" },
     };

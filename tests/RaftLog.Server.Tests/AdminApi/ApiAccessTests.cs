@@ -100,7 +100,7 @@ public sealed class ApiAccessTests : IDisposable
             (options.Admin.Tls.ClientAuth, options.Admin.Tls.Ca) = (TlsClientAuth.Require, Write("ca", _authority.Pem));
             var tls = _folder.WriteForClients("listener", _authority);
             (tls.ClientAuth, tls.Ca) = (TlsClientAuth.Require, options.Admin.Tls.Ca);
-            if (listenerTakes == "other certificates") tls.Withdrawn = Write("withdrawn", certificate);
+            if (listenerTakes == "other certificates") tls.Revoked = Write("withdrawn", certificate);
             if (listenerTakes == "logins") WithLogins(options);
             else options.Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.Tls, Tls = tls }];
         });

@@ -120,7 +120,7 @@ public sealed class UncleanElectionTests
         var (error, message) = await ElectAsync(cluster);
 
         Assert.Equal(ErrorCode.EligibleLeadersNotAvailable, error);
-        Assert.Contains("registered with a release that knows no unclean election", message, StringComparison.Ordinal);
+        Assert.Contains("registered with a release that does not support unclean election", message, StringComparison.Ordinal);
     }
 
     private static async Task<TestCluster> WithRecordsAsync(int count)

@@ -61,7 +61,7 @@ public sealed class WitnessTests
         var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 2, Assignments = [], Configs = [] }] }, 7);
         Assert.Equal(ErrorCode.None, Assert.Single(created.Topics).ErrorCode);
-        Assert.Contains("no other broker is there to hold its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Contains("no other broker is available to host its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
         Assert.True(cluster.Log.Says("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
 
         await cluster.StartAsync(3);

@@ -28,7 +28,7 @@ public sealed class WithdrawnCertificateTests : IDisposable
         File.WriteAllText(_ca, $"{_ours.Pem}\n{_partner.Pem}");
         File.WriteAllText(_withdrawn, "");
         _files = _folder.WriteForClients("broker", _ours);
-        (_files.ClientAuth, _files.Ca, _files.Withdrawn) = (TlsClientAuth.Require, _ca, _withdrawn);
+        (_files.ClientAuth, _files.Ca, _files.Revoked) = (TlsClientAuth.Require, _ca, _withdrawn);
     }
 
     public void Dispose()

@@ -133,7 +133,7 @@ public sealed class ProduceTests
 
         Assert.Equal(ErrorCode.None, fits.ErrorCode);
         Assert.Equal(
-            (ErrorCode.MessageTooLarge, "The record batch has 270 bytes; the topic takes 200 at most (max.message.bytes)."),
+            (ErrorCode.MessageTooLarge, "The record batch has 270 bytes; the topic accepts at most 200 (max.message.bytes)."),
             (doesNot.ErrorCode, doesNot.ErrorMessage));
     }
 
@@ -151,7 +151,7 @@ public sealed class ProduceTests
         var refused = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
 
         Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, refused.ErrorCode));
-        Assert.StartsWith("A transactional batch needs a request with a transactional id", refused.ErrorMessage, StringComparison.Ordinal);
+        Assert.StartsWith("A transactional batch requires a transactional id", refused.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]

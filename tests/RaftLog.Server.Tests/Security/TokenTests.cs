@@ -285,7 +285,7 @@ public sealed class TokenTests : IDisposable
         return (login, client);
     }
 
-    private ListenerOAuthOptions Options() => new() { Issuer = "https://issuer.test", Audience = "raftlog", KeysFile = KeysFile };
+    private ListenerOAuthOptions Options() => new() { Issuer = "https://issuer.test", Audience = "raftlog", JwksFile = KeysFile };
 
     private OAuthTokenValidator Open(ListenerOAuthOptions options) => OAuthTokenValidator.Open(options, "listeners.0.sasl.oauth", _bench.Time, _bench.Log.CreateLogger("keys"));
 

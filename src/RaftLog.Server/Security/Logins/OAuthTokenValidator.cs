@@ -37,8 +37,8 @@ internal sealed class OAuthTokenValidator : IDisposable
     /// <exception cref="BrokerStartException">The file with the keys cannot be used.</exception>
     internal static OAuthTokenValidator Open(ListenerOAuthOptions options, string section, TimeProvider time, ILogger logger)
     {
-        if (options.KeysUrl is { } url) return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
-        if (options.KeysFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // validated at startup
+        if (options.JwksUrl is { } url) return Of(options, new KeyUrl(new Uri(url)), null, time, logger);
+        if (options.JwksFile is not { } file) return Of(options, new DiscoveredKeys(options.Issuer!), null, time, logger); // validated at startup
         try
         {
             return Of(options, new KeyFile(file), SecretFile.Read($"{section}.jwksFile", file), time, logger);
