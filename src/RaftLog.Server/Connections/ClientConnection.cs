@@ -137,21 +137,21 @@ internal sealed class ClientConnection
     {
         var options = _services.Options;
         var frameStarted = Interlocked.Read(ref _frameStartedTimestamp);
-        if (Client.Login is { } login && login.Pending > options.LoginTimeout) TimeOut("it did not log in in time");
+        if (Client.Login is { } login && login.Pending > options.LoginTimeout) TimeOut("authentication timeout");
         else if (_answers.UnreadSince is { } since)
         {
-            if (HasPassed(since, options.UnreadAnswerTimeout)) TimeOut("an answer was left unread");
+            if (HasPassed(since, options.UnreadAnswerTimeout)) TimeOut("timeout waiting for the client to read a response");
         }
         else if (frameStarted != None)
         {
             var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
-            if (!_answers.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("a request did not arrive in time");
+            if (!_answers.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("timeout waiting for the rest of a request");
             else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) Log.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
         }
         else if (_answers.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _answers.LastHeldUpTimestamp), options.IdleTimeout))
         {
             // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
-            Log.ConnectionTimedOut(_services.Logger, Client, "it was idle");
+            Log.ConnectionTimedOut(_services.Logger, Client, "idle timeout");
             End(ConnectionCloseReason.Idle);
         }
     }

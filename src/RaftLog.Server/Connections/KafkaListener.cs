@@ -110,7 +110,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
         else
         {
-            var shared = services.Logins ?? throw new InvalidOperationException("Nobody could log in.");
+            var shared = services.Logins ?? throw new InvalidOperationException("A SASL listener requires authentication services.");
             client.Login = new SaslAuthenticator(shared, logins, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
         }
 

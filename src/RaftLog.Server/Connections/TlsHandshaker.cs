@@ -39,7 +39,7 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            Log.ConnectionTimedOut(services.Logger, client, "its TLS handshake did not come in time");
+            Log.ConnectionTimedOut(services.Logger, client, "TLS handshake timeout");
             return (null, ConnectionCloseReason.Idle);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)

@@ -20,13 +20,13 @@ internal static partial class Log
     [LoggerMessage(MemberLeftId, LogLevel.Information, "Group {Group}: client {ClientId} at {Address} left ({Reason}), members: {Members}")]
     internal static partial void MemberLeft(ILogger logger, string group, string clientId, string address, string reason, int members);
 
-    [LoggerMessage(4208, LogLevel.Information, "Group {Group}: rebalance begins, because {Reason}")]
+    [LoggerMessage(4208, LogLevel.Information, "Group {Group}: rebalance started because {Reason}")]
     internal static partial void RebalanceStarted(ILogger logger, string group, string reason);
 
     [LoggerMessage(4209, LogLevel.Information, "Group {Group}: rebalance complete, generation: {Generation}, members: {Members}")]
     internal static partial void RebalanceCompleted(ILogger logger, string group, long generation, int members);
 
-    [LoggerMessage(4210, LogLevel.Information, "Group {Group}: nobody is left in generation {Generation}; committed offsets stay for offsets.retention.minutes")]
+    [LoggerMessage(4210, LogLevel.Information, "Group {Group}: empty in generation {Generation}; committed offsets are retained for offsets.retention.minutes")]
     internal static partial void GroupEmptied(ILogger logger, string group, long generation);
 
     [LoggerMessage(4230, LogLevel.Warning, "Group {Group}: stored regular expression rejected ({Problem}). Its members keep their topics and get no new ones")]

@@ -397,18 +397,18 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private static string? ReasonOf(ProduceStatus refusal, in PartitionStatus status) => refusal switch
     {
-        ProduceStatus.NotEnoughReplicas => "too few of the partition's replicas are in sync to store changes; clients try again",
-        ProduceStatus.Overloaded => "changes come faster than they can be stored; clients try again",
-        ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState => "the partition refused the records of a transaction; it reads them again",
+        ProduceStatus.NotEnoughReplicas => "the partition has too few in-sync replicas (ISR) to accept writes; clients will retry",
+        ProduceStatus.Overloaded => "the partition has too much uncommitted data; clients will retry",
+        ProduceStatus.InvalidProducerEpoch or ProduceStatus.InvalidTransactionState => "the partition rejected a transactional batch; reloading the coordinator state",
         _ => ReasonOf(status),
     };
 
     private static string? ReasonOf(in PartitionStatus status) => status switch
     {
         { Health: PartitionHealth.Closed } => null,
-        { Health: PartitionHealth.Failed or PartitionHealth.Damaged } => "its replica of the partition cannot be used, for which the log has the cause; clients look for another coordinator",
-        { IsLeader: true } => "it was elected anew, and reads them again",
-        _ => "another broker takes the partition over; clients find it by themselves",
+        { Health: PartitionHealth.Failed or PartitionHealth.Damaged } => "the local replica is corrupt or has failed (see earlier log messages); clients will look for a new coordinator",
+        { IsLeader: true } => "it was re-elected as the partition leader; reloading the coordinator state",
+        _ => "it is no longer the partition leader; clients will find the new coordinator",
     };
 
     /// <summary>Unloads the state. Pending requests fail with an error that makes clients retry or rediscover the coordinator.</summary>

@@ -47,20 +47,20 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
         {
             var reader = new KafkaReader(bytes);
             var version = (byte)reader.ReadInt8();
-            if (version != EnvelopeVersion) throw new InvalidDataException($"A forwarded request of version {version}; this release reads {EnvelopeVersion}.");
+            if (version != EnvelopeVersion) throw new InvalidDataException($"Unsupported forwarded request version {version}; this release supports version {EnvelopeVersion}.");
             var listener = reader.ReadString(flexible: true);
             var principal = reader.ReadString(flexible: true);
             var address = reader.ReadString(flexible: true);
             var port = reader.ReadInt32();
             if (!IPAddress.TryParse(address, out var ip) || port is < IPEndPoint.MinPort or > IPEndPoint.MaxPort)
-                throw new InvalidDataException("A forwarded request from nowhere.");
+                throw new InvalidDataException("The forwarded request has an invalid client address.");
             var status = RequestDecoder.TryDecode(bytes[reader.Position..], out var header, out var body);
-            if (status != DecodeStatus.Done) throw new InvalidDataException($"A forwarded request that cannot be read: {status}.");
+            if (status != DecodeStatus.Done) throw new InvalidDataException($"Cannot decode the forwarded request: {status}.");
             return new ForwardedRequest(new ClientIdentity(listener, new IPEndPoint(ip, port)) { Principal = principal }, header, body!); // not null when Done
         }
         catch (MalformedMessageException e)
         {
-            throw new InvalidDataException($"A malformed forwarded request: {e.Message}", e);
+            throw new InvalidDataException($"Malformed forwarded request: {e.Message}", e);
         }
     }
 
@@ -86,11 +86,11 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
             var status = ResponseDecoder.TryDecode(bytes[reader.Position..], api, version, out _, out var response);
             return status == DecodeStatus.Done
                 ? (firstError, response!) // not null when Done
-                : throw new InvalidDataException($"An answer to a forwarded {api} that cannot be read: {status}.");
+                : throw new InvalidDataException($"Cannot decode the response to a forwarded {api} request: {status}.");
         }
         catch (MalformedMessageException e)
         {
-            throw new InvalidDataException($"A malformed answer to a forwarded {api}: {e.Message}", e);
+            throw new InvalidDataException($"Malformed response to a forwarded {api} request: {e.Message}", e);
         }
     }
 

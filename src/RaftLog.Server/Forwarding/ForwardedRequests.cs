@@ -18,11 +18,11 @@ internal sealed class ForwardedRequests(ApiTable apis, TimeProvider time)
     {
         var (client, header, body) = ForwardedRequest.Read(request);
         if (!apis.TryGet(header.RequestApiKey, out var api) || api.Handler is not ControllerHandler { Handler: var handler })
-            throw new NotSupportedException($"Broker {from.Node} forwarded a {header.RequestApiKey} request, which any broker answers itself.");
+            throw new NotSupportedException($"Broker {from.Node} forwarded a {header.RequestApiKey} request, which is not a controller API.");
         var attempt = await LocalRequest.RunAsync(handler, client, header, body, time).WaitAsync(cancellationToken);
         if (attempt.FirstError == ErrorCode.NotController) throw new MetadataUnavailableException(ErrorCode.NotController);
         return attempt.Response is { } response
             ? ForwardedRequest.WriteAnswer(attempt, response)
-            : throw new InvalidDataException($"{header.RequestApiKey} has no answer.");
+            : throw new InvalidDataException($"The forwarded {header.RequestApiKey} request produced no response.");
     }
 }

@@ -101,7 +101,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     {
         topic = null;
         if (request.Acks is < -1 or > 1)
-            return new BatchRejection(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, are {request.Acks}.");
+            return new BatchRejection(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, but the request has {request.Acks}.");
         var isKnown = context.Version >= TopicIdsFromVersion
             ? image.TryGetTopic(asked.TopicId, out topic)
             : image.TryGetTopic(asked.Name, out topic);

@@ -43,7 +43,7 @@ internal static class BatchAdmission
         var result = BatchValidator.Validate(records, rules, out summary);
         if (result != BatchValidationResult.Valid) return BatchRejection.Of(result, records, rules, partition, recordErrorsRoom);
         if (records.Length > settings.SegmentBytes)
-            return new BatchRejection(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes; a segment of the topic has {settings.SegmentBytes} (segment.bytes).");
+            return new BatchRejection(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes).");
 
         var refusal = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
         if (refusal is not null) return refusal;
@@ -99,7 +99,7 @@ internal static class BatchAdmission
         payload = null;
         return new BatchRejection(
             ErrorCode.MessageTooLarge,
-            $"The record batch has {bytes} bytes as the topic stores it (compression.type, {codec}); the topic takes {settings.MaxMessageBytes} at most (max.message.bytes).");
+            $"The record batch has {bytes} bytes after recompression (compression.type, {codec}), which exceeds the topic's limit of {settings.MaxMessageBytes} (max.message.bytes).");
     }
 
     private static CompressionCodec? CodecOf(TopicCompression compression) => compression switch

@@ -50,7 +50,7 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
                 BatchValidationResult.KeyMissing => keyMissing,
                 BatchValidationResult.TimestampOutOfRange => $"Timestamp {refusal.Value} of message with offset {refusal.Index} is out of range. "
                     + $"The timestamp should be within [{rules.EarliestMs}, {rules.LatestMs}]",
-                _ => $"The offset delta of record {refusal.Index} must be {refusal.Index}, is {refusal.Value}, in topic partition {partition}",
+                _ => $"The offset delta of record {refusal.Index} must be {refusal.Index}, but is {refusal.Value}, in topic partition {partition}",
             }));
         }
 
@@ -76,7 +76,7 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
         BatchValidationResult.CodecNotAllowed => ErrorCode.UnsupportedCompressionType,
 
         BatchValidationResult.TransactionalNotAllowed => ErrorCode.TransactionalIdAuthorizationFailed,
-        BatchValidationResult.Valid => throw new InvariantBrokenException("A valid batch is not refused."),
+        BatchValidationResult.Valid => throw new InvariantBrokenException("A valid batch cannot be rejected."),
         _ => ErrorCode.InvalidRecord,
     };
 

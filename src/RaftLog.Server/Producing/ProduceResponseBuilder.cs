@@ -156,7 +156,7 @@ internal sealed class ProduceResponseBuilder
             DiskFailure.Resources => $"Broker {_services.Cluster.SelfId} has too many open files, or no kernel memory. Its log has the details.",
             _ => null,
         },
-        ProduceStatus.Overloaded => "More of the partition waits for its commit than a leader holds; try again.",
+        ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",
         _ => null,
     };
 

@@ -98,8 +98,8 @@ internal static class RequestDispatcher
         {
             DecodeStatus.Malformed => new ProtocolViolation("a malformed request header"),
             DecodeStatus.UnsupportedVersion => ProtocolViolation.Version(header.RequestApiKey, header.RequestApiVersion),
-            DecodeStatus.UnknownApi => new ProtocolViolation("a request for an API that does not exist here", $": number {BinaryPrimitives.ReadInt16BigEndian(frame)}"),
-            _ => new ProtocolViolation($"a request for {header.RequestApiKey}", ", which is not served; clients learn from ApiVersions what is"),
+            DecodeStatus.UnknownApi => new ProtocolViolation("a request for an unknown API", $": API key {BinaryPrimitives.ReadInt16BigEndian(frame)}"),
+            _ => new ProtocolViolation($"a request for {header.RequestApiKey}", ", which is not supported; ApiVersions lists the supported APIs"),
         };
     }
 

@@ -85,9 +85,9 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
 
     private static string TextOf(int status) => status switch
     {
-        StatusCodes.Status401Unauthorized => "log in\n",
-        StatusCodes.Status403Forbidden => "not allowed: that takes Describe on the cluster, or Alter to change something\n",
-        _ => "starting: users can log in once the broker knows them\n",
+        StatusCodes.Status401Unauthorized => "authentication required\n",
+        StatusCodes.Status403Forbidden => "not authorized: reading requires Describe on the cluster, and changes require Alter\n",
+        _ => "starting: authentication is unavailable until the broker has loaded its metadata\n",
     };
 
     private async Task<int> JudgeAsync(HttpContext context)
@@ -108,7 +108,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     private Credential CheckToken(ClientIdentity client, string shown)
     {
         if (token?.Is(shown) == true) return Credential.Token;
-        const string Reason = "its token is not that of admin.tokenFile";
+        const string Reason = "its token does not match admin.tokenFile";
         Connections.Log.LoginFailed(logger, client, "", Listener, Reason);
         _users?.Logins.Audit?.LoginFailed(client, null, Reason);
         return Credential.Wrong;

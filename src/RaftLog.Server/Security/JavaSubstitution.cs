@@ -29,7 +29,7 @@ internal sealed partial class JavaSubstitution
         }
         catch (ArgumentException e)
         {
-            throw new FormatException($"'{pattern}' is no regular expression: {e.Message}", e);
+            throw new FormatException($"'{pattern}' is not a valid regular expression: {e.Message}", e);
         }
 
         _replacement = ReplacementToken().Replace(replacement, token => TranslateReplacement(token, replacement));

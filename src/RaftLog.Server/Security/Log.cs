@@ -8,25 +8,25 @@ namespace RaftLog.Server.Security;
 /// <summary>Log messages about authentication and auditing; event ids 5100-5199.</summary>
 internal static partial class Log
 {
-    [LoggerMessage(5100, LogLevel.Information, "Read {Count} keys for tokens from {Source}.")]
+    [LoggerMessage(5100, LogLevel.Information, "Loaded {Count} OAuth signing keys (JWKS) from {Source}.")]
     internal static partial void KeysRead(ILogger logger, int count, string source);
 
-    [LoggerMessage(5101, LogLevel.Error, "The keys for tokens cannot be read from {Source}: {Problem}. Until they can, nobody logs in with a token.")]
+    [LoggerMessage(5101, LogLevel.Error, "Cannot load OAuth signing keys (JWKS) from {Source}: {Problem}. OAUTHBEARER authentication fails until they are loaded.")]
     internal static partial void KeysMissing(ILogger logger, string source, string problem);
 
-    [LoggerMessage(5102, LogLevel.Warning, "The keys for tokens cannot be renewed from {Source}: {Problem}. Those that are known stay in force.")]
+    [LoggerMessage(5102, LogLevel.Warning, "Cannot refresh OAuth signing keys (JWKS) from {Source}: {Problem}. The previous keys remain in use.")]
     internal static partial void KeysNotRenewed(ILogger logger, string source, string problem);
 
-    [LoggerMessage(5103, LogLevel.Warning, "{Problem}. The token that was there before stays in force.")]
+    [LoggerMessage(5103, LogLevel.Warning, "Cannot reload the admin token: {Problem}. The previous token remains in use.")]
     internal static partial void TokenNotRenewed(ILogger logger, string problem);
 
-    [LoggerMessage(5151, LogLevel.Warning, "Events wait for topic {Topic} (security.audit.topic): {Problem}. They are in the log.")]
+    [LoggerMessage(5151, LogLevel.Warning, "Cannot write audit events to topic {Topic} (security.audit.topic): {Problem}. Retrying; the events are also in the broker log.")]
     internal static partial void AuditWaits(ILogger logger, string topic, string problem);
 
-    [LoggerMessage(5152, LogLevel.Warning, "An event is in the log only: {Waiting} others wait for topic {Topic} already.")]
+    [LoggerMessage(5152, LogLevel.Warning, "Audit queue full (up to {Waiting} events): an event was not written to topic {Topic} and is only in the broker log.")]
     internal static partial void AuditDropped(ILogger logger, string topic, int waiting);
 
-    [LoggerMessage(5153, LogLevel.Error, "What {Client} changed by {Api} could not be noted.")]
+    [LoggerMessage(5153, LogLevel.Error, "Audit logging failed for the changes that {Client} made with {Api}.")]
     internal static partial void NotAudited(ILogger logger, ApiKey api, ClientIdentity client, Exception exception);
 
     [LoggerMessage(EventId = 5150, Message = "{Principal} at {Address} on listener {Listener}, client.id '{ClientId}': {Action} {Resource} ({Change}): {Outcome}")]

@@ -29,7 +29,7 @@ internal sealed class PrincipalRules
             rules._rules.Add(ReadRule(ref rest));
             rest = rest.TrimStart();
             if (rest.IsEmpty) return rules;
-            if (rest[0] != ',') throw new FormatException($"there is no comma before '{rest}'");
+            if (rest[0] != ',') throw new FormatException($"expected a comma before '{rest}'");
             rest = rest[1..].TrimStart();
         }
     }
@@ -89,7 +89,7 @@ internal sealed class PrincipalRules
             part.Append(rest[i]);
         }
 
-        throw new FormatException($"'{rule}' lacks a slash: RULE:pattern/replacement/");
+        throw new FormatException($"'{rule}' is missing a slash; expected RULE:pattern/replacement/");
     }
 
     private sealed record Rule(JavaSubstitution? Substitution, char Letters)

@@ -47,7 +47,7 @@ internal sealed record MarkerRow(TransactionMarker Marker, MarkerKind Kind, IRea
     {
         var type = reader.ReadBoolean() ? ControlRecordType.Commit : ControlRecordType.Abort;
         var marker = new TransactionMarker(type, reader.ReadInt64(), reader.ReadInt16(), reader.ReadInt32(), reader.ReadInt64());
-        if (marker.ProducerId < 0 || marker.ProducerEpoch < 0) throw new MalformedMessageException("A marker names no producer.");
+        if (marker.ProducerId < 0 || marker.ProducerEpoch < 0) throw new MalformedMessageException("The transaction marker has a negative producer id or epoch.");
         return new MarkerRow(marker, reader.ReadBoolean() ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch, CallRows.ReadPartitions(ref reader));
     }
 
@@ -72,7 +72,7 @@ internal static class CallRows
     internal static RaftGroupId[] ReadPartitions(ref KafkaReader reader)
     {
         var count = reader.ReadInt32();
-        if (count < 1 || count > reader.Remaining / PartitionBytes) throw new MalformedMessageException($"A row cannot have {count} partitions.");
+        if (count < 1 || count > reader.Remaining / PartitionBytes) throw new MalformedMessageException($"Invalid partition count {count} in a transaction call.");
         var partitions = new RaftGroupId[count];
         for (var i = 0; i < count; i++) partitions[i] = new RaftGroupId(reader.ReadUuid(), reader.ReadInt32());
         return partitions;

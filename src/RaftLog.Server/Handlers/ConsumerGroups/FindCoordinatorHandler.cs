@@ -18,7 +18,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     private const short SeveralKeysFromVersion = 4;
     private const sbyte GroupKey = 0;
     private const sbyte TransactionKey = 1;
-    private const string NoTransactions = "This cluster does not offer transactions until all of its brokers are upgraded.";
+    private const string NoTransactions = "Transactions are not available until all brokers of the cluster are upgraded.";
 
     /// <summary>The maximum wait for the topic's creation. After that the client gets a retriable error and retries in about 100 ms.</summary>
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);

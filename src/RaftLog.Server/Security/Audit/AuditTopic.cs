@@ -138,10 +138,10 @@ internal sealed class AuditTopic : IAsyncDisposable
         if (!_cluster.Image.TryGetTopic(_name, out var topic))
         {
             var results = await _cluster.AutoCreateAsync([_name], TopicChangeLogger.Ourselves, created: null, cancellationToken);
-            return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"there is no such topic, and it cannot be created: {result.Message ?? result.Error.ToString()}" : null;
+            return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"the topic does not exist and cannot be created: {result.Message ?? result.Error.ToString()}" : null;
         }
 
         // A compacted topic does not accept records without keys.
-        return _cluster.Configs.TopicSettings(_cluster.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? "it is compacted, and events have no keys" : null;
+        return _cluster.Configs.TopicSettings(_cluster.Image, topic).CleanupPolicy.HasFlag(CleanupPolicy.Compact) ? "the topic is compacted, but audit events have no keys" : null;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
         using var document = JsonDocument.Parse(await _configuration.ReadAsync(cancellationToken));
-        if (TextOf(document, "issuer") != issuer) throw new InvalidDataException($"it names another issuer than {issuer}; copy oauth.issuer from that document");
+        if (TextOf(document, "issuer") != issuer) throw new InvalidDataException($"the discovery document names an issuer other than {issuer}; copy oauth.issuer from that document");
 
         // A remote issuer must not make the broker call a service on its own loopback.
         if (TextOf(document, "jwks_uri") is not { } url || !KeyUrl.IsSafe(url) || (new Uri(url).IsLoopback && !new Uri(issuer).IsLoopback))

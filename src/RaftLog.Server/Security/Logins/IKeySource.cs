@@ -70,6 +70,6 @@ internal sealed class KeyUrl(Uri url) : IKeySource
         using var answer = await client.GetAsync(url, cancellationToken);
         return answer.IsSuccessStatusCode
             ? await answer.Content.ReadAsStringAsync(cancellationToken)
-            : throw new HttpRequestException($"it answers {(int)answer.StatusCode}");
+            : throw new HttpRequestException($"the server returned HTTP {(int)answer.StatusCode}");
     }
 }

@@ -82,7 +82,7 @@ internal sealed class IssuerKeys : IDisposable
     internal void Take(string text, bool mayBeEmpty = false)
     {
         var keys = Parse(text);
-        if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("it holds no public keys for signatures");
+        if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("the JWK set has no public signing keys");
         Volatile.Write(ref _keys, keys);
         _text = text;
         Log.KeysRead(_logger, Known.Count, _source.Name);
@@ -103,7 +103,7 @@ internal sealed class IssuerKeys : IDisposable
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            throw new ArgumentException("that is no JWK set", e);
+            throw new ArgumentException("the content is not a JWK set", e);
         }
     }
 

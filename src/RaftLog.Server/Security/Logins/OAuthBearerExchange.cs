@@ -31,11 +31,11 @@ internal sealed class OAuthBearerExchange(OAuthTokenValidator rules) : ISaslExch
         if (token.Length > TokenBytesMax) return SaslStep.Fail("the message is too long");
         var parts = Encoding.UTF8.GetString(token.Span).Split(Separator);
         var bearer = parts.Skip(1).FirstOrDefault(static part => part.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase));
-        if (bearer is null || !parts[0].StartsWith("n,", StringComparison.Ordinal)) return SaslStep.Fail("the message is not OAUTHBEARER's");
+        if (bearer is null || !parts[0].StartsWith("n,", StringComparison.Ordinal)) return SaslStep.Fail("malformed OAUTHBEARER message");
 
         var verdict = await rules.JudgeAsync(bearer[Scheme.Length..]);
         if (verdict.User is { } user && (parts[0] == "n,," || parts[0] == $"n,a={Escaped(user)},")) return new SaslStep([], user) { Lifetime = verdict.Lifetime };
-        _problem = verdict.User is null ? verdict.Problem : "it wants to act as somebody else";
+        _problem = verdict.User is null ? verdict.Problem : "the authorization id differs from the user name";
         return new SaslStep(Encoding.UTF8.GetBytes(InvalidToken), Failure: new SaslFailure(_problem));
     }
 

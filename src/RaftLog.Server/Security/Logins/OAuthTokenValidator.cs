@@ -9,7 +9,7 @@ namespace RaftLog.Server.Security.Logins;
 /// <summary>Validates a listener's OAuth tokens. Thread-safe.</summary>
 internal sealed class OAuthTokenValidator : IDisposable
 {
-    private const string AlgorithmProblem = "its token is signed by an algorithm that does not count";
+    private const string AlgorithmProblem = "its token is signed with an unsupported algorithm";
 
     /// <summary>Asymmetric algorithms only: with a symmetric key, any party that can verify a token could also forge one.</summary>
     internal static readonly string[] Algorithms =
@@ -73,7 +73,7 @@ internal sealed class OAuthTokenValidator : IDisposable
             if (!ReferenceEquals(known, _keys.Known)) result = await ValidateAsync(token, _keys.Known);
         }
 
-        if (_keys.Known.Count == 0) return Refuse("the keys of its token's issuer are not known yet");
+        if (_keys.Known.Count == 0) return Refuse("the issuer's signing keys (JWKS) are not loaded yet");
         if (!result.IsValid) return Refuse(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
         var read = (JsonWebToken)result.SecurityToken;
 
@@ -113,7 +113,7 @@ internal sealed class OAuthTokenValidator : IDisposable
     {
         SecurityTokenExpiredException => "its token has expired",
         SecurityTokenNotYetValidException => "its token is not valid yet",
-        SecurityTokenInvalidIssuerException => "its token is of another issuer",
+        SecurityTokenInvalidIssuerException => "its token is from another issuer",
         SecurityTokenInvalidAudienceException => "its token is for another audience",
         SecurityTokenInvalidAlgorithmException => AlgorithmProblem,
         SecurityTokenInvalidSignatureException => "its token is not signed by a key of the issuer",

@@ -18,14 +18,14 @@ internal sealed class PlainExchange(UserDirectory users, Func<Func<SaslStep>, Ta
     /// <inheritdoc/>
     public async ValueTask<SaslStep> NextAsync(ReadOnlyMemory<byte> token)
     {
-        if (token.Span.Count(Nul) != 2) return SaslStep.Fail("the token is not PLAIN's", "Invalid SASL/PLAIN response: expected 3 tokens");
+        if (token.Span.Count(Nul) != 2) return SaslStep.Fail("malformed PLAIN message", "Invalid SASL/PLAIN response: expected 3 tokens");
         var (userAt, passwordAt) = (token.Span.IndexOf(Nul) + 1, token.Span.LastIndexOf(Nul) + 1);
         if (Text(token.Span[..(userAt - 1)]) is not { } actsAs || Text(token.Span[userAt..(passwordAt - 1)]) is not { } user)
-            return SaslStep.Fail("the name is not text", "Invalid SASL/PLAIN response: the name is not UTF-8");
-        if (user.Length == 0) return SaslStep.Fail("no user was named", "Authentication failed: username not specified");
-        if (passwordAt == token.Length) return SaslStep.Fail("there was no password", "Authentication failed: password not specified");
+            return SaslStep.Fail("the user name is not valid UTF-8", "Invalid SASL/PLAIN response: the name is not UTF-8");
+        if (user.Length == 0) return SaslStep.Fail("the user name is empty", "Authentication failed: username not specified");
+        if (passwordAt == token.Length) return SaslStep.Fail("the password is empty", "Authentication failed: password not specified");
         if (actsAs.Length > 0 && actsAs != user)
-            return SaslStep.Fail("it wants to act as somebody else", "Authentication failed: Client requested an authorization id that is different from username");
+            return SaslStep.Fail("the authorization id differs from the user name", "Authentication failed: Client requested an authorization id that is different from username");
 
         return await inTurnAsync(() => Check(user, token.Span[passwordAt..]));
     }

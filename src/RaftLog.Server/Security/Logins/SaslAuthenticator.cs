@@ -71,11 +71,11 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     internal (ErrorCode Error, bool Ends) Choose(string mechanism, short version)
     {
         if (_state == State.Done && _lifetime is null) return (ErrorCode.IllegalSaslState, false);
-        if (_state is State.Tokens) return Fail(ErrorCode.IllegalSaslState, new("it chose a mechanism twice"));
-        if (!rules.Mechanisms.Contains(mechanism)) return Fail(ErrorCode.UnsupportedSaslMechanism, new("the listener does not offer the mechanism"));
+        if (_state is State.Tokens) return Fail(ErrorCode.IllegalSaslState, new("it sent a second SaslHandshake during authentication"));
+        if (!rules.Mechanisms.Contains(mechanism)) return Fail(ErrorCode.UnsupportedSaslMechanism, new("the SASL mechanism is not enabled on the listener"));
         _exchange = _isLoggedIn && mechanism != _mechanism
             ? new RejectedExchange(new SaslFailure(
-                "it changed the mechanism",
+                "it changed the mechanism during re-authentication",
                 $"SASL mechanism '{mechanism}' requested by client is not supported for re-authentication of mechanism '{_mechanism}'"))
             : SaslMechanisms.Begin(mechanism, services.Users, rules.Tokens, InTurnAsync);
         (_mechanism, _hasWaited, _hasFailed) = (mechanism, false, false);
@@ -91,8 +91,8 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         if (_state == State.Done) return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received after successful authentication", [], false);
         if (_exchange is not { } exchange || _state is not (State.Tokens or State.RawTokens))
         {
-            Fail(ErrorCode.IllegalSaslState, new("it sent a token before it chose a mechanism"));
-            return new(ErrorCode.IllegalSaslState, "SaslHandshake has to come first", [], true);
+            Fail(ErrorCode.IllegalSaslState, new("it sent SaslAuthenticate before SaslHandshake"));
+            return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received before SaslHandshake", [], true);
         }
 
         if (!_hasWaited && services.Failures.DelayOf(client.Address.Address) is var delay && delay > TimeSpan.Zero) await Task.Delay(delay, services.Time, clientGone);
@@ -121,7 +121,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     private Task<SaslStep> InTurnAsync(Func<SaslStep> check) => services.Checks.CheckAsync(client.Address.Address, _isLoggedIn, check, clientGone);
 
     private static SaslFailure ChangedUser(string before, string now) => new(
-        "it changed the user", $"Cannot change principals during re-authentication from User.{before}: User.{now}", now);
+        "it changed the user during re-authentication", $"Cannot change principals during re-authentication from User.{before}: User.{now}", now);
 
     private void Finish(string user, TimeSpan? proofLifetime)
     {

@@ -50,12 +50,12 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
         return _challenge is var (first, credential) ? Verify(first, credential, message) : Challenge(message);
     }
 
-    private static SaslStep Malformed => SaslStep.Fail("the token is not SCRAM's");
+    private static SaslStep Malformed => SaslStep.Fail("malformed SCRAM message");
 
     private SaslStep Challenge(string message)
     {
         if (ScramFirstMessage.Read(message) is not { } first) return Malformed;
-        if (first.ActsAs.Length > 0 && first.ActsAs != first.User) return SaslStep.Fail("it wants to act as somebody else");
+        if (first.ActsAs.Length > 0 && first.ActsAs != first.User) return SaslStep.Fail("the authorization id differs from the user name");
         var (credential, _) = users.Find(first.User, mechanism);
         _challenge = (first, credential);
         _nonce = first.Nonce + (ownNonce ?? Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)));

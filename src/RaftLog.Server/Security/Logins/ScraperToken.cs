@@ -64,7 +64,7 @@ internal sealed class ScraperToken
         var token = SecretFile.Read(Key, _path);
         return token.Length >= CharactersMin
             ? HashOf(token)
-            : throw new BrokerStartException($"{Key}: {_path} needs a token of at least {CharactersMin} characters, such as openssl rand -hex 32 makes");
+            : throw new BrokerStartException($"{Key}: {_path} needs a token of at least {CharactersMin} characters; generate one with openssl rand -hex 32");
     }
 
     private static byte[] HashOf(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
