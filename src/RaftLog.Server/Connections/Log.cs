@@ -31,12 +31,6 @@ internal static partial class Log
     [LoggerMessage(5014, LogLevel.Warning, "Closed {Client} on listener {Listener}: its certificate is revoked or no longer trusted. {Problem}")]
     internal static partial void CertificateWithdrawn(ILogger logger, ClientIdentity client, string listener, string problem);
 
-    [LoggerMessage(5012, LogLevel.Debug, "Authenticated {Client} as {Principal} on listener {Listener} with {Mechanism}.")]
-    internal static partial void LoggedIn(ILogger logger, ClientIdentity client, string principal, string listener, string mechanism);
-
-    [LoggerMessage(5013, LogLevel.Warning, "Authentication failed for {Client}{User} on listener {Listener}: {Reason}.")]
-    internal static partial void LoginFailed(ILogger logger, ClientIdentity client, string user, string listener, string reason);
-
     [LoggerMessage(5005, LogLevel.Debug, "Closing {Client}: {What}.")]
     internal static partial void ConnectionTimedOut(ILogger logger, ClientIdentity client, string what);
 

@@ -2,6 +2,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Connections;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Requests;
 
@@ -9,7 +10,7 @@ namespace RaftLog.Server.Requests;
 /// One request and its position in the connection's response queue. A handler may respond on any thread. Only the first response counts, so a timeout
 /// can safely race with a completion.
 /// </summary>
-internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client, RequestHeader header, TimeProvider time)
+internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client, RequestHeader header, TimeProvider time) : IAuthorizableRequest
 {
     private readonly long _receivedTimestamp = time.GetTimestamp();
     private long _handledTimestamp;
@@ -24,10 +25,10 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     private IWireMessage? _response;
 
     /// <summary>The requesting client.</summary>
-    internal ClientIdentity Client => client;
+    public ClientIdentity Client => client;
 
     /// <summary>The API.</summary>
-    internal ApiKey Api { get; } = header.RequestApiKey;
+    public ApiKey Api { get; } = header.RequestApiKey;
 
     /// <summary>The API version of the request and response.</summary>
     internal short Version { get; init; } = header.RequestApiVersion;
@@ -35,7 +36,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal int CorrelationId { get; } = header.CorrelationId;
 
     /// <summary>The <c>client.id</c>; empty if there is none.</summary>
-    internal string ClientId { get; } = header.ClientId ?? "";
+    public string ClientId { get; } = header.ClientId ?? "";
 
     /// <summary>
     /// The payload that owns the request's bytes, for handlers that retain some of them. Null if they are in the connection's buffer. Valid only

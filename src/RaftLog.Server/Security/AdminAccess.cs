@@ -109,7 +109,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     {
         if (token?.Is(shown) == true) return Credential.Token;
         const string Reason = "its token does not match admin.tokenFile";
-        Connections.Log.LoginFailed(logger, client, "", Listener, Reason);
+        Logins.Log.LoginFailed(logger, client, "", Listener, Reason);
         _users?.Logins.Audit?.LoginFailed(client, null, Reason);
         return Credential.Wrong;
     }

@@ -1,5 +1,4 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
@@ -10,8 +9,8 @@ internal sealed class AllowAll : IAuthorizer
     public bool HasRules => false;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal) => true;
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal) => true;
 
     /// <inheritdoc/>
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) => true;
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;
 }

@@ -1,5 +1,4 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
@@ -27,21 +26,21 @@ internal static class AuthorizedOperations
     ];
 
     /// <summary>Returns the client's authorized operations on a topic.</summary>
-    internal static int OnTopic(IAuthorizer authorizer, RequestContext context, string topic) =>
+    internal static int OnTopic(IAuthorizer authorizer, IAuthorizableRequest context, string topic) =>
         Collect(authorizer, context, OfTopics, AclResource.Topic, topic);
 
     /// <summary>Returns the client's authorized operations on a group.</summary>
-    internal static int OnGroup(IAuthorizer authorizer, RequestContext context, string groupId) =>
+    internal static int OnGroup(IAuthorizer authorizer, IAuthorizableRequest context, string groupId) =>
         Collect(authorizer, context, OfGroups, AclResource.Group, groupId);
 
     /// <summary>Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on the cluster.</summary>
-    internal static int OnCluster(IAuthorizer authorizer, RequestContext context) =>
+    internal static int OnCluster(IAuthorizer authorizer, IAuthorizableRequest context) =>
         authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.LeaveOut)
             ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
             : 0;
 
     private static int Collect(
-        IAuthorizer authorizer, RequestContext context, AclOperation[] operations, AclResource resource, string name)
+        IAuthorizer authorizer, IAuthorizableRequest context, AclOperation[] operations, AclResource resource, string name)
     {
         var bits = 0;
         foreach (var operation in operations)

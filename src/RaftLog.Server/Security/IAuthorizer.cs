@@ -1,6 +1,5 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security;
 
@@ -14,8 +13,8 @@ internal interface IAuthorizer
     bool HasRules { get; }
 
     /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
-    bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail);
+    bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail);
 
     /// <summary>True if the client may perform the operation on at least one resource of this type.</summary>
-    bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource);
+    bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource);
 }

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Connections;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security.Access;
 
@@ -25,11 +24,11 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
     public bool HasRules => true;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail) =>
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail) =>
         Ask(context.Client, new(operation, resource, name), isKept: onRefusal != OnDenial.LeaveOut);
 
     /// <inheritdoc/>
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) =>
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
         Ask(context.Client, new(operation, resource, null), isKept: true);
 
     /// <param name="client">The client.</param>

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security.Access;
 
@@ -18,7 +17,7 @@ internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation
     public bool HasRules => rules.HasRules;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         if (rules.Allows(context, operation, resource, name, onRefusal)) return true;
         if (onRefusal == OnDenial.AskForOther) return false;
@@ -27,13 +26,13 @@ internal sealed class ObservingAuthorizer(IAuthorizer rules, Action<AclOperation
     }
 
     /// <inheritdoc/>
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource)
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
         if (!rules.AllowsSome(context, operation, resource)) Note(context, operation, resource, "");
         return true;
     }
 
-    private void Note(RequestContext context, AclOperation operation, AclResource resource, string name)
+    private void Note(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
     {
         refused(operation, resource);
         var told = context.Client.DenialLog ??= new DenialLogLimiter(time);

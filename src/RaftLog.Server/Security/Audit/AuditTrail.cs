@@ -5,6 +5,7 @@ using RaftLog.Server.Connections;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security.Access;
+using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Security.Audit;
 
@@ -14,7 +15,7 @@ namespace RaftLog.Server.Security.Audit;
 /// </summary>
 /// <param name="loggers">Creates the audit logger.</param>
 /// <param name="time">The broker's clock.</param>
-internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
+internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IAuthenticationAudit
 {
     /// <summary>The category in the log.</summary>
     internal const string Category = "RaftLog.Audit";
@@ -49,7 +50,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     internal void Flush() => _omitted?.Flush();
 
     /// <summary>Audits a successful authentication.</summary>
-    internal void LoggedIn(ClientIdentity client, string mechanism)
+    public void LoggedIn(ClientIdentity client, string mechanism)
     {
         if (IsNews(client, client.Id, client.Principal, mechanism, "", LoginInterval)) Tell(client, client.Id, client.Principal, Login, "", mechanism, ErrorCode.None, isChange: false);
     }
@@ -58,7 +59,7 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     /// <param name="client">The client.</param>
     /// <param name="user">The attempted user name. Null unless that user exists, because people sometimes enter a password as the user name.</param>
     /// <param name="reason">The reason, which must contain no client-supplied data.</param>
-    internal void LoginFailed(ClientIdentity client, string? user, string reason)
+    public void LoginFailed(ClientIdentity client, string? user, string reason)
     {
         // Deduplicate without the client id, which an unauthenticated client can vary freely.
         var principal = user is null ? ClientIdentity.Anonymous : ClientIdentity.UserPrefix + user;
@@ -66,10 +67,10 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time)
     }
 
     /// <summary>A TLS handshake failed because the client's certificate was missing or not accepted.</summary>
-    internal void CertificateRejected(ClientIdentity client) => LoginFailed(client, user: null, "its certificate is missing or not accepted");
+    public void CertificateRejected(ClientIdentity client) => LoginFailed(client, user: null, "its certificate is missing or not accepted");
 
     /// <summary>Audits an authorization denial.</summary>
-    internal void Refused(RequestContext context, AclOperation operation, AclResource resource, string name)
+    internal void Refused(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
     {
         var client = context.Client;
         var told = client.DenialLog ??= new DenialLogLimiter(time);

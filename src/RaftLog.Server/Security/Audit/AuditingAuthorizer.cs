@@ -1,5 +1,4 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Security.Audit;
 
@@ -10,7 +9,7 @@ internal sealed class AuditingAuthorizer(IAuthorizer rules, AuditTrail audit) : 
     public bool HasRules => rules.HasRules;
 
     /// <inheritdoc/>
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         var isAllowed = rules.Allows(context, operation, resource, name, onRefusal);
         if (!isAllowed && onRefusal == OnDenial.Fail) audit.Refused(context, operation, resource, name);
@@ -18,7 +17,7 @@ internal sealed class AuditingAuthorizer(IAuthorizer rules, AuditTrail audit) : 
     }
 
     /// <inheritdoc/>
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource)
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
         var isAllowed = rules.AllowsSome(context, operation, resource);
         if (!isAllowed) audit.Refused(context, operation, resource, "");

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Server.Security.Audit;
 
 namespace RaftLog.Server.Security.Logins;
 
@@ -13,7 +12,7 @@ internal sealed class AuthenticationServices(UserDirectory users, TimeProvider t
     internal ILogger Logger => logger;
 
     /// <summary>The audit log; null if disabled.</summary>
-    internal AuditTrail? Audit { get; init; }
+    internal IAuthenticationAudit? Audit { get; init; }
 
     internal AuthenticationBackoff Failures { get; } = new(time);
 

@@ -133,7 +133,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         _state = State.Done;
         _isLoggedIn = true;
         Succeeded?.Invoke();
-        Connections.Log.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
+        Log.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
         services.Audit?.LoggedIn(client, _mechanism);
     }
 
@@ -151,7 +151,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         if (_hasFailed) return;
         _hasFailed = true;
         var user = failure.User is { } name ? $" as '{name}'" : "";
-        Connections.Log.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
+        Log.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
         services.Audit?.LoginFailed(client, failure.User, failure.Reason);
     }
 

@@ -1,0 +1,16 @@
+using RaftLog.Server.Connections;
+
+namespace RaftLog.Server.Security.Logins;
+
+/// <summary>Receives authentication results for the audit log. Called on any thread.</summary>
+internal interface IAuthenticationAudit
+{
+    /// <summary>Records a successful authentication.</summary>
+    void LoggedIn(ClientIdentity client, string mechanism);
+
+    /// <summary>Records a failed authentication. <paramref name="user"/> is null if the user is unknown.</summary>
+    void LoginFailed(ClientIdentity client, string? user, string reason);
+
+    /// <summary>Records a TLS handshake that failed because of the client certificate.</summary>
+    void CertificateRejected(ClientIdentity client);
+}
