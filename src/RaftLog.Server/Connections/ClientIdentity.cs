@@ -63,6 +63,9 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
         }
     }
 
+    /// <summary>Converts IPv4-mapped IPv6 addresses to IPv4, so that a client has the same address on either socket type.</summary>
+    internal static IPAddress NormalizeAddress(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
     /// <summary>Records the first non-empty client id.</summary>
     internal void NoteId(string? clientId)
     {

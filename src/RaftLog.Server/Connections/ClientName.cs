@@ -1,3 +1,4 @@
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Connections;
@@ -10,13 +11,10 @@ internal readonly record struct ClientName(string Id, string Host)
     /// <summary>Generous, because Kafka Streams client ids are long and differ only at the end.</summary>
     private const int IdCharsMax = 256;
 
-    internal static ClientName Of(RequestContext request) => new(Cut(request.ClientId), ConnectionLimiter.Normalise(request.Client.Address.Address).ToString());
+    internal static ClientName Of(RequestContext request) => new(Cut(request.ClientId), ClientIdentity.NormalizeAddress(request.Client.Address.Address).ToString());
 
     /// <summary>Creates the name from a coordinator's description of a group member.</summary>
-    internal static ClientName OfMember(string clientId, string clientHost) => new(Cut(clientId), HostOfMember(clientHost));
-
-    /// <summary>Strips the leading slash that Kafka puts on member addresses.</summary>
-    internal static string HostOfMember(string clientHost) => clientHost.TrimStart('/');
+    internal static ClientName OfMember(string clientId, string clientHost) => new(Cut(clientId), MemberHost.AddressOf(clientHost));
 
     /// <inheritdoc/>
     public override string ToString() => Id.Length == 0 ? $"at {Host}" : $"'{Id}' at {Host}";

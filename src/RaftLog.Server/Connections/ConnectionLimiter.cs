@@ -34,7 +34,7 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
     /// <summary>Counts a new connection and returns null, or returns the limit that it would exceed.</summary>
     internal (string Name, int Allowed)? Enter(IPAddress address)
     {
-        var key = Normalise(address);
+        var key = ClientIdentity.NormalizeAddress(address);
         lock (_lock)
         {
             if (_open >= _connectionsMax) return (TotalLimit, _connectionsMax);
@@ -49,7 +49,7 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
     /// <summary>Undoes an <see cref="Enter"/> that returned null.</summary>
     internal void Leave(IPAddress address)
     {
-        var key = Normalise(address);
+        var key = ClientIdentity.NormalizeAddress(address);
         lock (_lock)
         {
             _open--;
@@ -57,7 +57,4 @@ internal sealed class ConnectionLimiter(int connectionsMax, int? connectionsPerI
             else _byAddress[key]--;
         }
     }
-
-    /// <summary>Converts IPv4-mapped IPv6 addresses to IPv4, so that a client has the same address on either socket type.</summary>
-    internal static IPAddress Normalise(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }

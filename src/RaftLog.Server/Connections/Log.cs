@@ -40,9 +40,6 @@ internal static partial class Log
     [LoggerMessage(5007, LogLevel.Error, "Failed to write a response to {Client}; closing the connection.")]
     internal static partial void AnswerFailed(ILogger logger, ClientIdentity client, Exception exception);
 
-    [LoggerMessage(5008, LogLevel.Error, "Request failed with an unexpected error: {Api} version {Version} from {Client}.")]
-    internal static partial void RequestFailed(ILogger logger, ApiKey api, short version, ClientIdentity client, Exception exception);
-
     [LoggerMessage(5009, LogLevel.Warning, "Shutdown drain timeout: aborting {Connections} connections that are still open.")]
     internal static partial void DrainCutOff(ILogger logger, int connections);
 

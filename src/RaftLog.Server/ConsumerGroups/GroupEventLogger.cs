@@ -1,7 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.ConsumerGroups;
-using RaftLog.Server.Connections;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.ConsumerGroups;
@@ -31,14 +30,14 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
     public void MemberJoined(in MemberIdentity member, int members)
     {
         metrics.MemberJoined(member, members);
-        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), members);
+        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), members);
     }
 
     /// <inheritdoc/>
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
     {
         metrics.MemberLeft(member, departure, members);
-        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), ClientName.HostOfMember(member.ClientHost), Describe(departure), members);
+        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), Describe(departure), members);
     }
 
     /// <inheritdoc/>

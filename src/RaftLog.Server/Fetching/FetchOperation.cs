@@ -292,10 +292,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private void Fail(Exception exception)
     {
-        Connections.Log.RequestFailed(_services.Logger, _context.Api, _context.Version, _context.Client, exception);
+        Requests.Log.RequestFailed(_services.Logger, _context.Api, _context.Version, _context.Client, exception);
         Leave();
         _context.Note(ErrorCode.UnknownServerError);
-        _context.Respond(FetchHandler.Failed(_plan, ErrorCode.UnknownServerError));
+        _context.Respond(FetchResponseBuilder.Failed(_plan, ErrorCode.UnknownServerError));
     }
 
     private void Leave()

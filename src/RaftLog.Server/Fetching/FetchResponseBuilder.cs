@@ -27,6 +27,26 @@ internal sealed class FetchResponseBuilder(HandlerServices services, string list
     /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
+    /// <summary>Builds a response in which every partition fails.</summary>
+    internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
+    {
+        var response = new FetchResponse { ErrorCode = error };
+        foreach (var target in plan.Targets)
+        {
+            var topic = new FetchResponse.FetchableTopicResponse { Topic = target.Query.TopicName, TopicId = target.Query.TopicId };
+            topic.Partitions.Add(new FetchResponse.PartitionData
+            {
+                PartitionIndex = target.Query.Partition,
+                ErrorCode = error,
+                HighWatermark = -1,
+                Records = WireRecords.Empty,
+            });
+            response.Responses.Add(topic);
+        }
+
+        return response;
+    }
+
     /// <summary>Adds a partition and takes ownership of its batches.</summary>
     internal void Add(FetchTarget target)
     {

@@ -59,7 +59,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Connections.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, e);
+            Requests.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(handler, context, request);
         }
     }

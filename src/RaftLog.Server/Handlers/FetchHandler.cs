@@ -41,27 +41,7 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
 
     /// <inheritdoc/>
     protected override FetchResponse Refuse(RequestContext context, FetchRequest request, ErrorCode error) =>
-        Failed(new FetchSessionCache(services.Fetch with { SessionsMax = 0 }, services.Time).Plan(Sessionless(request), context.Version), error);
-
-    /// <summary>Builds a response in which every partition fails.</summary>
-    internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
-    {
-        var response = new FetchResponse { ErrorCode = error };
-        foreach (var target in plan.Targets)
-        {
-            var topic = new FetchResponse.FetchableTopicResponse { Topic = target.Query.TopicName, TopicId = target.Query.TopicId };
-            topic.Partitions.Add(new FetchResponse.PartitionData
-            {
-                PartitionIndex = target.Query.Partition,
-                ErrorCode = error,
-                HighWatermark = -1,
-                Records = WireRecords.Empty,
-            });
-            response.Responses.Add(topic);
-        }
-
-        return response;
-    }
+        FetchResponseBuilder.Failed(new FetchSessionCache(services.Fetch with { SessionsMax = 0 }, services.Time).Plan(Sessionless(request), context.Version), error);
 
     private static FetchRequest Sessionless(FetchRequest request)
     {

@@ -206,7 +206,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                Connections.Log.RequestFailed(handler.Services.Logger, context.Api, context.Version, context.Client, e);
+                Requests.Log.RequestFailed(handler.Services.Logger, context.Api, context.Version, context.Client, e);
                 HandlerFailure.Answer(handler, context, request);
             }
         }

@@ -75,7 +75,7 @@ internal sealed class ProduceResponseBuilder
         }
 
         // If the batch is not part of its transaction, the producer can abort the transaction and continue (KP-53).
-        Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ErrorOf(outcome.Status));
+        Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ProduceErrors.Of(outcome.Status));
         row.ErrorMessage = Explain(slot, outcome.Status);
         if (outcome.Status == ProduceStatus.NotLeader) (_misdirected ??= []).Add(slot);
     }
@@ -158,24 +158,5 @@ internal sealed class ProduceResponseBuilder
         },
         ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",
         _ => null,
-    };
-
-    /// <summary>Maps a partition's produce status to a Kafka error.</summary>
-    internal static ErrorCode ErrorOf(ProduceStatus status) => status switch
-    {
-        ProduceStatus.Ok => ErrorCode.None,
-        ProduceStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
-        ProduceStatus.NotEnoughReplicas => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
-        ProduceStatus.OutOfOrderSequence => ErrorCode.OutOfOrderSequenceNumber,
-        ProduceStatus.StorageError => ErrorCode.KafkaStorageError,
-        // Retriable, and does not trigger a useless metadata refresh.
-        ProduceStatus.Overloaded => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.Deleted => ErrorCode.UnknownTopicOrPartition,
-        ProduceStatus.Unverified => ErrorCode.NotEnoughReplicas,
-        ProduceStatus.InvalidTransactionState => ErrorCode.InvalidTxnState,
-        ProduceStatus.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
-        ProduceStatus.CoordinatorFenced => ErrorCode.TransactionCoordinatorFenced,
-        _ => throw new InvariantBrokenException($"Unknown produce status {status}."),
     };
 }

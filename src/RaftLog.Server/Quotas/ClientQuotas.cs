@@ -109,7 +109,7 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     internal async ValueTask<(string Name, int Allowed)?> AdmitAsync(IPAddress address, TimeSpan patience, CancellationToken gone)
     {
         var replaced = _replaced;
-        var key = ConnectionLimiter.Normalise(address);
+        var key = ClientIdentity.NormalizeAddress(address);
         if (_table?.Find(key) is not { } rate) return null;
         var bucket = _buckets.Of(ClientQuota.Connections, key.ToString(), null, Now);
         var left = bucket.Take(1, rate, Now);

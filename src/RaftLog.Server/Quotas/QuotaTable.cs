@@ -18,7 +18,7 @@ internal sealed class QuotaTable
         foreach (var (entity, rate) in Of(ClientQuota.Connections.Name()))
         {
             if (entity.Address?.Value is not { } name) _anyAddress = rate;
-            else if (IPAddress.TryParse(name, out var address)) _addresses[ConnectionLimiter.Normalise(address)] = rate;
+            else if (IPAddress.TryParse(name, out var address)) _addresses[ClientIdentity.NormalizeAddress(address)] = rate;
         }
 
         ClientRates? RatesOf(string name)

@@ -42,7 +42,7 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Connections.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(this, context, request);
         }
     }

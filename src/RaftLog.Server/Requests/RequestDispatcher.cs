@@ -153,7 +153,7 @@ internal static class RequestDispatcher
     private static void Fail(
         ConnectionServices services, IRequestHandler handler, RequestContext context, IWireMessage request, Exception exception)
     {
-        Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
+        Requests.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
         HandlerFailure.Answer(handler, context, request);
     }
 }

@@ -70,7 +70,7 @@ internal sealed class MarkerDelivery
     {
         if (!_services.Partitions.TryGet(id, out var partition)) return ErrorCode.NotLeaderOrFollower;
         var appended = partition.Name.Topic == TopicNames.ConsumerOffsets ? _groups.WriteMarkerAsync(partition, marker, kind) : partition.AppendMarkerAsync(marker, kind);
-        return ProduceResponseBuilder.ErrorOf((await appended).Status);
+        return ProduceErrors.Of((await appended).Status);
     }
 
     private async Task<ErrorCode> AppendAllAsync(MarkerRow row) =>

@@ -71,7 +71,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Connections.Log.RequestFailed(Services.Logger, context.Api, context.Version, context.Client, e);
+            Requests.Log.RequestFailed(Services.Logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(this, context, request);
         }
     }

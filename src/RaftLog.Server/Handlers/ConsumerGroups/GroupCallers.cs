@@ -10,5 +10,5 @@ internal static class GroupCallers
 {
     /// <summary>The client, with its address in Kafka's form.</summary>
     internal static GroupCaller Caller(IRequestHandle ticket, RequestContext context) =>
-        new(ticket, context.Version, context.ClientId, "/" + ConnectionLimiter.Normalise(context.Client.Address.Address));
+        new(ticket, context.Version, context.ClientId, "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address));
 }
