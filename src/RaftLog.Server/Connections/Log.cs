@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using RaftLog.Protocol;
 
 namespace RaftLog.Server.Connections;
 

@@ -5,7 +5,6 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Connections;
-using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Fetching;
@@ -39,7 +38,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     /// <summary>The longest wait of a fetch whose records do not fit in memory. It then gets an empty response, and the client fetches again.</summary>
     private static readonly TimeSpan MemoryWait = TimeSpan.FromMilliseconds(100);
 
-    private readonly HandlerServices _services;
+    private readonly FetchDependencies _dependencies;
     private readonly RequestContext _context;
     private readonly FetchPlan _plan;
     private readonly FetchSessionCache _sessions;
@@ -59,7 +58,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private bool _isThreadBorrowed;
 
     internal FetchOperation(
-        HandlerServices services,
+        FetchDependencies dependencies,
         FetchSessionCache sessions,
         RequestContext context,
         FetchRequest request,
@@ -67,14 +66,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         ImmutableSortedSet<StandardAcl> rules)
     {
         _rules = rules;
-        _services = services;
+        _dependencies = dependencies;
         _sessions = sessions;
         _context = context;
         _plan = plan;
-        _bytesMax = Math.Clamp(request.MaxBytes, 0, services.Fetch.ResponseBytesMax);
-        if (services.Quotas.AreSet)
+        _bytesMax = Math.Clamp(request.MaxBytes, 0, dependencies.Options.ResponseBytesMax);
+        if (dependencies.Quotas.AreSet)
         {
-            var allowed = services.Quotas.FetchBytesMax(context, Math.Max(_bytesMax, 1));
+            var allowed = dependencies.Quotas.FetchBytesMax(context, Math.Max(_bytesMax, 1));
             _isThrottled = allowed == 0;
             _bytesMax = Math.Min(_bytesMax, allowed);
         }
@@ -150,9 +149,9 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         try
         {
             _isThreadBorrowed = false;
-            var started = _services.Time.GetTimestamp();
+            var started = _dependencies.Time.GetTimestamp();
             Look(mayBlock: true);
-            if (_services.Quotas.AreSet) _services.Quotas.Spent(_context, _services.Time.GetElapsedTime(started));
+            if (_dependencies.Quotas.AreSet) _dependencies.Quotas.Spent(_context, _dependencies.Time.GetElapsedTime(started));
             if (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen) Work();
         }
 #pragma warning disable CA1031 // As above.
@@ -187,14 +186,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, ScarceBytesMax) : _bytesMax, _onlyStable, mayBlock)
         {
             TakesNothing = _isThrottled,
-            RetainedBytesMax = _services.Fetch.RetainedBytesMax,
+            RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
         foreach (var target in _plan.Targets) reader.Read(target);
         if (reader.NeedsDisk && !mayBlock)
         {
             ReleaseAll();
             Reserve(_bytesMax);
-            if (_services.Blocking.TryRun(new DiskWork(this))) return false;
+            if (_dependencies.Blocking.TryRun(new DiskWork(this))) return false;
 
             // The disk read queue is full: return an empty response, and the client fetches again.
             _isOver = true;
@@ -225,7 +224,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         Park();
         if (_awaitsMemory || _patience <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk)) return true;
         _awaitsMemory = true;
-        if (_services.Deadlines.Cancel(this)) _services.Deadlines.Add(this, MemoryWait);
+        if (_dependencies.Deadlines.Cancel(this)) _dependencies.Deadlines.Add(this, MemoryWait);
         return true;
     }
 
@@ -236,7 +235,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (_isParked) return;
         _isParked = true;
         foreach (var target in _plan.Targets) target.Partition?.Watch(this);
-        _services.Deadlines.Add(this, _patience);
+        _dependencies.Deadlines.Add(this, _patience);
         _context.Pend(this);
 
         // A partition may have changed between the read and the watch registration.
@@ -250,10 +249,10 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private void Answer()
     {
-        if (!ReferenceEquals(_rules, _services.Cluster.Image.AccessRules)) AuthorizeAgain();
-        var answer = new FetchResponseBuilder(_services, _context.Client.Listener, _context.Version, _onlyStable);
+        if (!ReferenceEquals(_rules, _dependencies.Cluster.Image.AccessRules)) AuthorizeAgain();
+        var answer = new FetchResponseBuilder(_dependencies.Leadership, _dependencies.Metrics, _context.Client.Listener, _context.Version, _onlyStable);
         long bytes = 0, retainedBytes = 0;
-        if (_services.Taps.AreOpen) Tap();
+        if (_dependencies.Taps.AreOpen) Tap();
         foreach (var target in _plan.Targets)
         {
             if (_plan.IsIncremental && !target.HasNews) continue;
@@ -266,7 +265,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         answer.Response.SessionId = _plan.Session?.Id ?? 0;
         Reserve(bytes);
         _context.Hold(retainedBytes);
-        if (_services.Quotas.AreSet) _services.Quotas.Fetched(_context, bytes);
+        if (_dependencies.Quotas.AreSet) _dependencies.Quotas.Fetched(_context, bytes);
         Leave();
         answer.GiveTo(_context);
     }
@@ -276,7 +275,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         var client = ClientName.Of(_context);
         foreach (var target in _plan.Targets)
         {
-            if (target.Group is { } group) _services.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
+            if (target.Group is { } group) _dependencies.Taps.Fetched(client, group, target.Query.FetchOffset, target.Bytes > 0);
         }
     }
 
@@ -285,14 +284,14 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     {
         foreach (var target in _plan.Targets)
         {
-            if (target.Partition is { } partition && !_services.Authorizer.Allows(_context, AclOperation.Read, AclResource.Topic, partition.Name.Topic))
+            if (target.Partition is { } partition && !_dependencies.Authorizer.Allows(_context, AclOperation.Read, AclResource.Topic, partition.Name.Topic))
                 target.Forbid();
         }
     }
 
     private void Fail(Exception exception)
     {
-        Requests.Log.RequestFailed(_services.Logger, _context.Api, _context.Version, _context.Client, exception);
+        Requests.Log.RequestFailed(_dependencies.Logger, _context.Api, _context.Version, _context.Client, exception);
         Leave();
         _context.Note(ErrorCode.UnknownServerError);
         _context.Respond(FetchResponseBuilder.Failed(_plan, ErrorCode.UnknownServerError));
@@ -304,7 +303,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         ReleaseAll();
         if (_isParked)
         {
-            _services.Deadlines.Cancel(this);
+            _dependencies.Deadlines.Cancel(this);
             foreach (var target in _plan.Targets) target.Partition?.Unwatch(this);
         }
 

@@ -2,17 +2,19 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Connections;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Fetching;
 
 /// <summary>Builds a fetch response from the read results.</summary>
-/// <param name="services">Provides leader hints and records the bytes sent.</param>
+/// <param name="leadership">Provides leader hints.</param>
+/// <param name="metrics">Counts the bytes sent.</param>
 /// <param name="listener">The listener the request came in on.</param>
 /// <param name="version">The request version.</param>
 /// <param name="onlyStable">True for read_committed.</param>
-internal sealed class FetchResponseBuilder(HandlerServices services, string listener, short version, bool onlyStable)
+internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetrics metrics, string listener, short version, bool onlyStable)
 {
     private const short LeaderHintsFromVersion = 16;
 
@@ -74,7 +76,7 @@ internal sealed class FetchResponseBuilder(HandlerServices services, string list
     {
         foreach (var (row, group) in _misdirected!) // called only when the list exists
         {
-            if (Leadership.HintAt(services, group, listener) is { } hint) HintAtLeader(row, hint);
+            if (leadership.HintAt(group, listener) is { } hint) HintAtLeader(row, hint);
         }
 
         return Response;
@@ -101,7 +103,7 @@ internal sealed class FetchResponseBuilder(HandlerServices services, string list
         if (target.TakeBatches() is not { } batches) return;
         Borrowed.Add(batches);
         row.Records = new WireRecords(new BatchRecords(batches));
-        if (target.KnownName is { } name) services.Metrics.Sent(name, batches.TotalBytes);
+        if (target.KnownName is { } name) metrics.Sent(name, batches.TotalBytes);
     }
 
     /// <summary>Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.</summary>

@@ -1,7 +1,7 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Handlers;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Requests;
 
@@ -11,10 +11,22 @@ namespace RaftLog.Server.Forwarding;
 /// Wraps the handler of a controller-only API. Runs the handler locally if this broker is the controller, and otherwise forwards the request. The
 /// response is relayed only after this broker has applied everything the controller had committed, so the client reads its own writes.
 /// </summary>
-/// <param name="services">The shared handler dependencies.</param>
+/// <param name="cluster">Finds and calls the controller.</param>
+/// <param name="quorum">Provides the voters, to resolve retried voter changes.</param>
+/// <param name="quotas">Applies the throttle time of the response.</param>
+/// <param name="time">The clock for timeouts.</param>
+/// <param name="logger">Logs unexpected failures.</param>
 /// <param name="handler">The wrapped handler.</param>
 /// <param name="formatLevel">The lowest format level at which every broker, and therefore the controller, supports the API.</param>
-internal sealed class ControllerHandler(HandlerServices services, IRequestHandler handler, int formatLevel = 0) : IRequestHandler
+internal sealed class ControllerHandler(
+    IClusterMetadata cluster,
+    IMetadataQuorum quorum,
+    ClientQuotas quotas,
+    TimeProvider time,
+    ILogger logger,
+    IRequestHandler handler,
+    int formatLevel = 0)
+    : IRequestHandler
 {
     /// <summary>Extra time allowed for forwarding, on top of the client's timeout, which the controller enforces.</summary>
     private static readonly TimeSpan TravelMax = TimeSpan.FromSeconds(5);
@@ -25,7 +37,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
     /// <inheritdoc/>
     public void Handle(RequestContext context, IWireMessage request)
     {
-        if (services.Cluster.Image.FormatLevel >= formatLevel) _ = HandleAsync(context, request);
+        if (cluster.Image.FormatLevel >= formatLevel) _ = HandleAsync(context, request);
         else Fail(context, request, ErrorCode.UnsupportedVersion);
     }
 
@@ -43,7 +55,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
                 CorrelationId = context.CorrelationId,
                 ClientId = context.ClientId,
             };
-            var isTriedHere = services.Cluster.IsController;
+            var isTriedHere = cluster.IsController;
             if (!isTriedHere || !await TryHereAsync(context, header, request)) await ForwardAsync(context, header, request, isTriedHere);
         }
         catch (MetadataUnavailableException e)
@@ -59,7 +71,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Requests.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, e);
+            Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(handler, context, request);
         }
     }
@@ -67,7 +79,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
     /// <returns>False when this broker turns out not to be the controller any more.</returns>
     private async Task<bool> TryHereAsync(RequestContext context, RequestHeader header, IWireMessage request)
     {
-        var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, services.Time);
+        var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, time);
         if (attempt.FirstError == ErrorCode.NotController) return false;
         context.Note(attempt.FirstError);
         if (attempt.Response is { } response) Respond(context, response);
@@ -77,15 +89,15 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
 
     private async Task ForwardAsync(RequestContext context, RequestHeader header, IWireMessage request, bool isRepeated)
     {
-        var (before, started) = (services.Cluster.Image, services.Time.GetTimestamp());
-        using var patience = new CancellationTokenSource(ControllerTimeouts.Of(request) + TravelMax, services.Time);
+        var (before, started) = (cluster.Image, time.GetTimestamp());
+        using var patience = new CancellationTokenSource(ControllerTimeouts.Of(request) + TravelMax, time);
         var call = ForwardedRequest.Write(context.Client, header, request);
-        var answer = await services.Cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, patience.Token);
+        var answer = await cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, patience.Token);
         var (firstError, response) = ForwardedRequest.ReadAnswer(answer.Bytes, context.Api, context.Version);
-        await services.Cluster.LedAsync(before, GrownBy(response), ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(request), services.Time.GetElapsedTime(started)));
+        await cluster.LedAsync(before, GrownBy(response), ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(request), time.GetElapsedTime(started)));
         if (isRepeated || answer.IsRepeated)
         {
-            if (RetriedRequestErrors.Settle(request, response, services.Quorum.Status.Configuration)) firstError = ErrorCode.None;
+            if (RetriedRequestErrors.Settle(request, response, quorum.Status.Configuration)) firstError = ErrorCode.None;
             else if (RetriedRequestErrors.Doubt(response)) firstError = ErrorCode.RequestTimedOut;
         }
 
@@ -97,7 +109,7 @@ internal sealed class ControllerHandler(HandlerServices services, IRequestHandle
     private void Respond(RequestContext context, IWireMessage response)
     {
         if (response is IThrottledResponse { ThrottleTimeMs: > 0 and var pauseMs })
-            services.Quotas.Pause(context, ClientQuota.Mutations, TimeSpan.FromMilliseconds(pauseMs));
+            quotas.Pause(context, ClientQuota.Mutations, TimeSpan.FromMilliseconds(pauseMs));
         context.Respond(response);
     }
 

@@ -2,6 +2,8 @@ using System.Buffers;
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Connections;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Handlers;
@@ -11,7 +13,7 @@ namespace RaftLog.Server.Handlers;
 /// Returns the supported API versions and the finalized features. v3 flexible, client software (KIP-511); v4 supported features with a minimum of 0.
 /// Divergences from Kafka: any printable software name is accepted.
 /// </remarks>
-internal sealed class ApiVersionsHandler(HandlerServices services, Func<ApiTable> table)
+internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetrics metrics, Func<ApiTable> table)
     : SyncRequestHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
     private const int SoftwareCharsMax = 64;
@@ -38,7 +40,7 @@ internal sealed class ApiVersionsHandler(HandlerServices services, Func<ApiTable
         if (context.Client.Software is not null) return;
         if (!IsPresentable(request.ClientSoftwareName) || !IsPresentable(request.ClientSoftwareVersion)) return;
         context.Client.Software = (request.ClientSoftwareName, request.ClientSoftwareVersion);
-        services.Metrics.SoftwareSeen(request.ClientSoftwareName, request.ClientSoftwareVersion);
+        metrics.SoftwareSeen(request.ClientSoftwareName, request.ClientSoftwareVersion);
     }
 
     private static bool IsPresentable(string text) =>
@@ -58,7 +60,7 @@ internal sealed class ApiVersionsHandler(HandlerServices services, Func<ApiTable
             });
         }
 
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         response.FinalizedFeaturesEpoch = image.FeaturesEpoch;
         foreach (var (name, level) in image.Features)
         {

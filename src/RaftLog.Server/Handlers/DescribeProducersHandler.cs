@@ -1,7 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers;
 
@@ -10,8 +13,12 @@ namespace RaftLog.Server.Handlers;
 /// Returns the idempotent producers that the partition leader tracks, and the first offsets of their open transactions (KIP-664). Divergences from
 /// Kafka: none.
 /// </remarks>
-internal sealed class DescribeProducersHandler(HandlerServices services)
-    : AdminHandler<DescribeProducersRequest, DescribeProducersResponse>(services)
+internal sealed class DescribeProducersHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    ILogger logger)
+    : AsyncRequestHandler<DescribeProducersRequest, DescribeProducersResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<DescribeProducersResponse> AnswerAsync(RequestContext context, DescribeProducersRequest request)
@@ -74,10 +81,10 @@ internal sealed class DescribeProducersHandler(HandlerServices services)
     private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition)
     {
         partition = null;
-        if (!AllowsTopic(context, AclOperation.Read, name)) return ErrorCode.TopicAuthorizationFailed;
-        if (!Services.Cluster.Image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length)
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, name)) return ErrorCode.TopicAuthorizationFailed;
+        if (!cluster.Image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length)
             return ErrorCode.UnknownTopicOrPartition;
-        if (!Services.Partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
+        if (!partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
         return Leadership.CheckLeader(partition.Status);
     }
 }

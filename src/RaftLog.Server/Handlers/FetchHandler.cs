@@ -2,8 +2,10 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Fetching;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers;
 
@@ -14,9 +16,18 @@ namespace RaftLog.Server.Handlers;
 /// and holds at most 2 MiB of records unless one batch is larger. Follower fetches (replica_id 0 and above) are rejected, because replication does
 /// not use this API and a client must not pose as a replica.
 /// </remarks>
-internal sealed class FetchHandler(HandlerServices services) : RequestHandler<FetchRequest, FetchResponse>
+internal sealed class FetchHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    FetchOptions options,
+    TimeProvider time,
+    FetchDependencies operationDependencies)
+    : RequestHandler<FetchRequest, FetchResponse>
 {
-    private readonly FetchSessionCache _sessions = new(services.Fetch, services.Time);
+    private readonly FetchOptions _options = options;
+    private readonly TimeProvider _time = time;
+    private readonly FetchSessionCache _sessions = new(options, time);
 
     /// <summary>Open fetch sessions.</summary>
     internal int Sessions => _sessions.Count;
@@ -33,15 +44,15 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
         }
 
         var replicaId = context.Version >= 15 ? request.ReplicaState.ReplicaId : request.ReplicaId;
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         foreach (var target in plan.Targets) Resolve(context, image, target, replicaId >= 0);
-        StaleMetadata.CheckLeaderships(services, plan.Targets);
-        new FetchOperation(services, _sessions, context, request, plan, image.AccessRules).Start();
+        StaleMetadata.CheckLeaderships(cluster, plan.Targets);
+        new FetchOperation(operationDependencies, _sessions, context, request, plan, image.AccessRules).Start();
     }
 
     /// <inheritdoc/>
     protected override FetchResponse Refuse(RequestContext context, FetchRequest request, ErrorCode error) =>
-        FetchResponseBuilder.Failed(new FetchSessionCache(services.Fetch with { SessionsMax = 0 }, services.Time).Plan(Sessionless(request), context.Version), error);
+        FetchResponseBuilder.Failed(new FetchSessionCache(_options with { SessionsMax = 0 }, _time).Plan(Sessionless(request), context.Version), error);
 
     private static FetchRequest Sessionless(FetchRequest request)
     {
@@ -71,10 +82,10 @@ internal sealed class FetchHandler(HandlerServices services) : RequestHandler<Fe
         var isById = context.Version >= 13;
         var isKnown = isById ? image.TryGetTopic(query.TopicId, out topic) : image.TryGetTopic(query.TopicName, out topic);
         if (isById && !isKnown) return ErrorCode.UnknownTopicId;
-        if (!services.Authorizer.Allows(context, AclOperation.Read, AclResource.Topic, topic?.Name ?? query.TopicName))
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? query.TopicName))
             return ErrorCode.TopicAuthorizationFailed;
         if (!isKnown || (uint)query.Partition >= (uint)topic!.Partitions.Length) return ErrorCode.UnknownTopicOrPartition; // not null if isKnown
-        return services.Partitions.TryGet(topic.GroupOf(query.Partition), out partition)
+        return partitions.TryGet(topic.GroupOf(query.Partition), out partition)
             ? ErrorCode.None
             : ErrorCode.NotLeaderOrFollower;
     }

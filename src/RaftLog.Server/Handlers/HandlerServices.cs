@@ -13,7 +13,8 @@ using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>The dependencies shared by request handlers.</summary>
+/// <summary>The dependencies from which <see cref="ServedApis"/> constructs the request handlers.</summary>
+/// <remarks>Do not pass this record to a handler. Each handler takes what it uses as constructor parameters.</remarks>
 internal sealed record HandlerServices
 {
     public const int DefaultDecompressedBytesMax = 64 << 20;
@@ -21,6 +22,8 @@ internal sealed record HandlerServices
     public required IClusterMetadata Cluster { get; init; }
 
     public required IPartitionLookup Partitions { get; init; }
+
+    public Leadership Leadership => new(Cluster, Partitions);
 
     public required IAuthorizer Authorizer { get; init; }
 
@@ -48,8 +51,8 @@ internal sealed record HandlerServices
 
     public required TimeProvider Time { get; init; }
 
-    /// <summary>The clock for retention, expiry and record timestamps. Null selects <see cref="Time"/>.</summary>
-    public TimeProvider? Calendar { get; init; }
+    /// <summary>The clock for retention, expiry and record timestamps. Defaults to <see cref="Time"/>.</summary>
+    public TimeProvider Calendar { get => field ?? Time; init; }
 
     public required ILogger Logger { get; init; }
 
@@ -68,5 +71,5 @@ internal sealed record HandlerServices
     public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
 
     /// <summary>Milliseconds since 1970 by the broker's clock.</summary>
-    public long NowMs => (Calendar ?? Time).GetUtcNow().ToUnixTimeMilliseconds();
+    public long NowMs => Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -1,9 +1,12 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
 
@@ -13,8 +16,12 @@ namespace RaftLog.Server.Handlers;
 /// locally. Transactional producers are handled by their coordinator (KP-42, KP-46). Divergences from Kafka: if the request aborts a transaction or
 /// finds one ending, it waits for that transaction to complete.
 /// </remarks>
-internal sealed class InitProducerIdHandler(HandlerServices services)
-    : AsyncRequestHandler<InitProducerIdRequest, InitProducerIdResponse>(services.Logger)
+internal sealed class InitProducerIdHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    TransactionService transactions,
+    ILogger logger)
+    : AsyncRequestHandler<InitProducerIdRequest, InitProducerIdResponse>(logger)
 {
     private const long NoProducerId = -1;
     private const short NoProducerEpoch = -1;
@@ -25,7 +32,7 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
         var refusal = Check(context, request);
         if (refusal != ErrorCode.None) return Refuse(context, request, refusal);
         var (error, producer) = request.TransactionalId is { } id
-            ? await Producers.DecideAsync(services, new InitProducer(id, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.TransactionTimeoutMs))
+            ? await Producers.DecideAsync(cluster, transactions, new InitProducer(id, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.TransactionTimeoutMs))
             : await NewProducerAsync();
         return error == ErrorCode.None
             ? new InitProducerIdResponse { ProducerId = producer.Id, ProducerEpoch = producer.Epoch }
@@ -41,14 +48,14 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
 
     private async Task<TransactionResponse> NewProducerAsync()
     {
-        var (producerId, error) = await Producers.NextIdAsync(services.Cluster);
+        var (producerId, error) = await Producers.NextIdAsync(cluster);
         return new TransactionResponse(error, new ProducerIdentity(producerId, 0));
     }
 
     private ErrorCode Check(RequestContext context, InitProducerIdRequest request)
     {
         if (request.TransactionalId is "") return ErrorCode.InvalidRequest;
-        if (request.TransactionalId is { } id && !Producers.MayUse(services, context, id)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (request.TransactionalId is { } id && !Producers.MayUse(authorizer, transactions, context, id)) return ErrorCode.TransactionalIdAuthorizationFailed;
         if (request.TransactionalId is null && !MayWrite(context)) return ErrorCode.ClusterAuthorizationFailed;
         var hasEpoch = request.ProducerEpoch != NoProducerEpoch;
         return context.Version >= 3 && (request.ProducerId != NoProducerId) != hasEpoch ? ErrorCode.InvalidRequest : ErrorCode.None;
@@ -56,6 +63,6 @@ internal sealed class InitProducerIdHandler(HandlerServices services)
 
     /// <summary>Write access to any topic implies IdempotentWrite (KP-85).</summary>
     private bool MayWrite(RequestContext context) =>
-        services.Authorizer.Allows(context, AclOperation.IdempotentWrite, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
-        || services.Authorizer.AllowsSome(context, AclOperation.Write, AclResource.Topic);
+        authorizer.AllowsCluster(context, AclOperation.IdempotentWrite, OnDenial.AskForOther)
+        || authorizer.AllowsSome(context, AclOperation.Write, AclResource.Topic);
 }

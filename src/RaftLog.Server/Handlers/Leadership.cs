@@ -6,8 +6,8 @@ using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Handlers;
 
-/// <summary>Leader lookups and leadership checks for handlers, in Kafka's terms.</summary>
-internal static class Leadership
+/// <summary>Leader lookups and leadership checks, in Kafka's terms.</summary>
+internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup partitions)
 {
     /// <summary>
     /// Validates the client's leader epoch (KP-17). Returns NONE if it is absent (-1) or current, FENCED_LEADER_EPOCH if it is older, and
@@ -32,31 +32,28 @@ internal static class Leadership
     /// The sources are the leader's report in the metadata and the local replica. The higher term wins, because Raft has one leader per term (ADR
     /// 0008). Both sources are monotonic, so responses never regress to an older epoch or to no leader. As in Kafka, a failed leader is advertised
     /// until its successor is known. Clients then retry quickly, whereas some back off for a second or two if there is no leader. There are three
-    /// exceptions: a fenced broker (see <see cref="PartitionView"/>); this broker, if its replica is corrupt or failed and no other replica can take
+    /// exceptions: a fenced broker (see <c>PartitionView</c>); this broker, if its replica is corrupt or failed and no other replica can take
     /// over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the successor (see
-    /// <see cref="StaleMetadata"/>). Look up the leader just before writing the response (<see cref="Requests.RequestContext.RespondInTurn"/>), or
+    /// <c>StaleMetadata</c>). Look up the leader just before writing the response (<c>RequestContext.RespondInTurn</c>), or
     /// the result could be older than preceding responses.
     /// </remarks>
-    internal static KnownLeader Of(HandlerServices services, MetadataImage image, RaftGroupId group) => Of(services.Partitions, services.Cluster, image, group);
-
-    /// <summary>Returns the most recent known leader, for routing the broker's own requests.</summary>
-    internal static KnownLeader Of(IPartitionLookup partitions, IClusterMetadata cluster, MetadataImage image, RaftGroupId group) =>
-        Of(partitions, cluster, image, group, image.TryGetPartition(group, out var partition) ? partition : null);
+    internal KnownLeader Of(MetadataImage image, RaftGroupId group) =>
+        Of(image, group, image.TryGetPartition(group, out var partition) ? partition : null);
 
     /// <summary>Returns the most recent known leader of a partition already looked up in the image.</summary>
-    internal static KnownLeader Of(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition) =>
-        Of(services.Partitions, services.Cluster, image, topic.GroupOf(partition.Index), partition);
+    internal KnownLeader Of(MetadataImage image, TopicImage topic, PartitionImage partition) =>
+        Of(image, topic.GroupOf(partition.Index), partition);
 
     /// <summary>
     /// Returns the leader and its endpoint on the listener, or null if clients cannot reach a leader. A broker that has lost leadership never names
     /// itself: clients follow hints without backoff, and would spin until there is a successor.
     /// </summary>
-    internal static LeaderHint? HintAt(HandlerServices services, RaftGroupId group, string listener)
+    internal LeaderHint? HintAt(RaftGroupId group, string listener)
     {
-        var image = services.Cluster.Image;
-        var known = Of(services, image, group);
+        var image = cluster.Image;
+        var known = Of(image, group);
         if (known.Leader.IsNone || !image.TryGetBroker(known.Leader, out var broker) || broker.IsFenced) return null;
-        if (known.Leader == services.Cluster.SelfId && !(services.Partitions.TryGet(group, out var replica) && replica.Status.IsLeader)) return null;
+        if (known.Leader == cluster.SelfId && !(partitions.TryGet(group, out var replica) && replica.Status.IsLeader)) return null;
         return broker.FindEndpoint(listener) is { } endpoint ? new LeaderHint(known, endpoint, broker.Rack) : null;
     }
 
@@ -64,10 +61,10 @@ internal static class Leadership
     /// True when the partition has no leader and cannot elect one, because most voters are down or the last leader has lost its data directory.
     /// Metadata still advertises the last leader, so that clients find its successor sooner. Descriptions of the partition report it as leaderless.
     /// </summary>
-    internal static bool IsOutOfReach(HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition)
+    internal bool IsOutOfReach(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         if (!partition.State.IsReported) return false;
-        if (services.Partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
+        if (partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
         var voters = partition.State.Voters;
         return voters.Count(image.IsInUse) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsInUse(voter));
     }
@@ -81,7 +78,7 @@ internal static class Leadership
         return (voters / 2) + (isJoint ? 0 : 1);
     }
 
-    private static KnownLeader Of(IPartitionLookup partitions, IClusterMetadata cluster, MetadataImage image, RaftGroupId group, PartitionImage? partition)
+    private KnownLeader Of(MetadataImage image, RaftGroupId group, PartitionImage? partition)
     {
         var reported = partition is null ? KnownLeader.None : new KnownLeader(partition.Leader, partition.LeaderEpoch);
         if (!partitions.TryGet(group, out var replica)) return reported;

@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Log;
@@ -16,7 +18,14 @@ namespace RaftLog.Server.Handlers;
 /// and the tiered offsets are -1. Queries that depend on the high watermark wait for a quorum to confirm leadership, so a deposed leader cannot
 /// return stale offsets. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHandler<ListOffsetsRequest, ListOffsetsResponse>
+internal sealed class ListOffsetsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    IBlockingThreads blocking,
+    TimeProvider time,
+    ILogger logger)
+    : RequestHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     private const long Latest = -1;
     private const long Earliest = -2;
@@ -28,8 +37,8 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListOffsetsRequest request)
     {
-        var search = new Search(this, context, request);
-        var confirmed = search.ConfirmAsync();
+        var search = new Search(this, cluster, logger, context, request);
+        var confirmed = search.ConfirmAsync(authorizer, partitions, time);
         if (confirmed.IsCompletedSuccessfully) Go(search, context, request);
         else _ = GoWhenAsync(confirmed, search, context, request);
     }
@@ -78,7 +87,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
     private void Go(Search search, RequestContext context, ListOffsetsRequest request)
     {
         if (!search.NeedsDisk) search.Execute();
-        else if (!services.Blocking.TryRun(search)) context.Respond(Refuse(context, request, ErrorCode.RequestTimedOut));
+        else if (!blocking.TryRun(search)) context.Respond(Refuse(context, request, ErrorCode.RequestTimedOut));
     }
 
     /// <summary>Returns the first API version that supports the given timestamp value.</summary>
@@ -100,12 +109,12 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
         ListOffsetsRequest.ListOffsetsPartition asked,
         HashSet<Partition> confirmed)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topicName))
+        if (!authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
         if (!image.TryGetTopic(topicName, out var topic) || (uint)asked.PartitionIndex >= (uint)topic.Partitions.Length)
             return Failed(ErrorCode.UnknownTopicOrPartition);
         if (context.Version < VersionOf(asked.Timestamp)) return Failed(ErrorCode.UnsupportedVersion);
-        if (!services.Partitions.TryGet(topic.GroupOf(asked.PartitionIndex), out var partition))
+        if (!partitions.TryGet(topic.GroupOf(asked.PartitionIndex), out var partition))
             return Failed(ErrorCode.NotLeaderOrFollower);
         var status = partition.Status;
         var error = Leadership.CheckEpoch(status, asked.CurrentLeaderEpoch);
@@ -148,7 +157,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
     }
 
     /// <summary>Executes one request, inline or on an I/O thread.</summary>
-    private sealed class Search(ListOffsetsHandler handler, RequestContext context, ListOffsetsRequest request) : IThreadPoolWorkItem
+    private sealed class Search(ListOffsetsHandler handler, IClusterMetadata cluster, ILogger logger, RequestContext context, ListOffsetsRequest request) : IThreadPoolWorkItem
     {
         /// <summary>An upper bound on quorum confirmation. The Raft group normally times out first.</summary>
         private static readonly TimeSpan ConfirmationMax = TimeSpan.FromSeconds(5);
@@ -157,24 +166,24 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
         private readonly List<(Partition Partition, Task<Offset?> Read)> _reads = [];
 
         /// <summary>Confirms leadership of the requested partitions with a quorum. Faults on timeout.</summary>
-        internal Task<Offset?[]> ConfirmAsync()
+        internal Task<Offset?[]> ConfirmAsync(IAuthorizer authorizer, IPartitionLookup partitions, TimeProvider time)
         {
-            var image = handler.Services.Cluster.Image;
+            var image = cluster.Image;
             foreach (var topic in request.Topics)
             {
                 if (!image.TryGetTopic(topic.Name, out var known)) continue;
 
                 // Skip unauthorized topics: the confirmation delay would reveal that they exist.
-                if (!handler.Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnDenial.LeaveOut)) continue;
+                if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.LeaveOut)) continue;
                 foreach (var asked in topic.Partitions)
                 {
-                    if (!NeedsConfirmation(asked.Timestamp) || !handler.Services.Partitions.TryGet(known.GroupOf(asked.PartitionIndex), out var partition)) continue;
+                    if (!NeedsConfirmation(asked.Timestamp) || !partitions.TryGet(known.GroupOf(asked.PartitionIndex), out var partition)) continue;
                     if (partition.Status.IsLeader) _reads.Add((partition, partition.ConfirmReadAsync()));
                 }
             }
 
             var all = Task.WhenAll(_reads.Select(static read => read.Read));
-            return all.IsCompleted ? all : all.WaitAsync(ConfirmationMax, handler.Services.Time);
+            return all.IsCompleted ? all : all.WaitAsync(ConfirmationMax, time);
         }
 
         internal bool NeedsDisk
@@ -197,7 +206,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
         {
             try
             {
-                var image = handler.Services.Cluster.Image;
+                var image = cluster.Image;
                 var confirmed = _reads.Where(static read => read.Read is { IsCompletedSuccessfully: true, Result: not null })
                     .Select(static read => read.Partition).ToHashSet();
                 context.Respond(Build(request, (topic, partition) => Answer(image, topic, partition, confirmed)));
@@ -206,7 +215,7 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                Requests.Log.RequestFailed(handler.Services.Logger, context.Api, context.Version, context.Client, e);
+                Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
                 HandlerFailure.Answer(handler, context, request);
             }
         }
@@ -241,6 +250,4 @@ internal sealed class ListOffsetsHandler(HandlerServices services) : RequestHand
             return repeated;
         }
     }
-
-    private HandlerServices Services => services;
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
@@ -5,6 +6,7 @@ using RaftLog.Server.Cluster;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Security.Audit;
 
 namespace RaftLog.Server.Handlers;
 
@@ -15,8 +17,15 @@ namespace RaftLog.Server.Handlers;
 /// lookup by id. The request waits for auto-creation, so the first response already lists the partitions. If that takes longer than
 /// <see cref="CreationWait"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
 /// </remarks>
-internal sealed class MetadataHandler(HandlerServices services)
-    : DeferredResponseHandler<MetadataRequest, MetadataResponse>(services.Logger)
+internal sealed class MetadataHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    Leadership leadership,
+    ClientQuotas quotas,
+    AuditTrail? audit,
+    TimeProvider time,
+    ILogger logger)
+    : DeferredResponseHandler<MetadataRequest, MetadataResponse>(logger)
 {
     /// <summary>
     /// The maximum number of partitions that one request auto-creates. Further topics are reported as unknown, and are created when the client
@@ -25,9 +34,6 @@ internal sealed class MetadataHandler(HandlerServices services)
     private const int CreatedPartitionsMax = 1000;
 
     private static readonly TimeSpan CreationWait = TimeSpan.FromSeconds(5);
-
-    private readonly IClusterMetadata _cluster = services.Cluster;
-    private readonly IAuthorizer _authorizer = services.Authorizer;
 
     /// <inheritdoc/>
     protected override Task<Func<MetadataResponse>> PrepareAsync(RequestContext context, MetadataRequest request)
@@ -40,7 +46,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     /// <inheritdoc/>
     protected override MetadataResponse Refuse(RequestContext context, MetadataRequest request, ErrorCode error)
     {
-        var response = NewResponse(context, request, _cluster.Image);
+        var response = NewResponse(context, request, cluster.Image);
         if (context.Version >= 13) response.ErrorCode = error;
         foreach (var topic in request.Topics ?? []) response.Topics.Add(Failed(context, topic.Name, topic.TopicId, error));
         return response;
@@ -51,7 +57,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         try
         {
-            foreach (var (name, result) in await CreateAndSettleAsync(context, missing).WaitAsync(CreationWait, services.Time))
+            foreach (var (name, result) in await CreateAndSettleAsync(context, missing).WaitAsync(CreationWait, time))
             {
                 if (result.Error != ErrorCode.None) refusals[name] = ErrorOfCreation(result.Error);
             }
@@ -71,21 +77,21 @@ internal sealed class MetadataHandler(HandlerServices services)
     /// </summary>
     private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndSettleAsync(RequestContext context, List<string> missing)
     {
-        var partitions = _cluster.Configs.BrokerSettings(_cluster.Image).NumPartitions;
+        var partitions = cluster.Configs.BrokerSettings(cluster.Image).NumPartitions;
         var notCreated = missing.Count;
         try
         {
-            return await _cluster.AutoCreateAsync(missing, TopicChangeLogger.NameOf(context), Created, CancellationToken.None);
+            return await cluster.AutoCreateAsync(missing, TopicChangeLogger.NameOf(context), Created, CancellationToken.None);
         }
         finally
         {
-            new MutationQuota(services.Quotas, context, strictFrom: 0).GiveBack(notCreated * partitions);
+            new MutationQuota(quotas, context, strictFrom: 0).GiveBack(notCreated * partitions);
         }
 
         void Created(string name)
         {
             Interlocked.Decrement(ref notCreated);
-            services.Audit?.Created(context, name);
+            audit?.Created(context, name);
         }
     }
 
@@ -100,19 +106,19 @@ internal sealed class MetadataHandler(HandlerServices services)
     private List<string> TopicsToCreate(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
     {
         List<string> missing = [];
-        var image = _cluster.Image;
+        var image = cluster.Image;
         var isAllowed = context.Version < 4 || request.AllowAutoTopicCreation;
-        if (!isAllowed || request.Topics is not { Count: > 0 } topics || !_cluster.Configs.BrokerSettings(image).AutoCreateTopicsEnable) return missing;
-        var quota = new MutationQuota(services.Quotas, context, strictFrom: 0);
-        var topicsMax = Math.Max(1, CreatedPartitionsMax / _cluster.Configs.BrokerSettings(image).NumPartitions);
+        if (!isAllowed || request.Topics is not { Count: > 0 } topics || !cluster.Configs.BrokerSettings(image).AutoCreateTopicsEnable) return missing;
+        var quota = new MutationQuota(quotas, context, strictFrom: 0);
+        var topicsMax = Math.Max(1, CreatedPartitionsMax / cluster.Configs.BrokerSettings(image).NumPartitions);
         foreach (var topic in topics)
         {
             if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
             if (TopicNames.Check(name) is not null) continue;
-            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name, OnDenial.LeaveOut)) continue; // reported by AnswerByName
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut)) continue; // reported by AnswerByName
             if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
-            else if (quota.Veto(name, _cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
+            else if (quota.Veto(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
             else missing.Add(name);
         }
 
@@ -120,18 +126,18 @@ internal sealed class MetadataHandler(HandlerServices services)
     }
 
     private bool MayCreate(RequestContext context, string name) =>
-        _authorizer.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
-        || _authorizer.Allows(context, AclOperation.Create, AclResource.Topic, name);
+        authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther)
+        || authorizer.AllowsTopic(context, AclOperation.Create, name);
 
     private MetadataResponse Answer(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
     {
-        var image = _cluster.Image;
+        var image = cluster.Image;
         var response = NewResponse(context, request, image);
         var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
         if (asksForAll) AddAll(context, request, image, response);
         else foreach (var topic in request.Topics!) response.Topics.Add(AnswerOne(context, request, image, topic, refusals)); // asksForAll covers null
         StaleMetadata.CloseIfClientIsStuck(
-            services, context, response.Topics.SelectMany(static topic => topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)));
+            cluster, time, context, response.Topics.SelectMany(static topic => topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)));
         return response;
     }
 
@@ -139,10 +145,10 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         var response = new MetadataResponse
         {
-            ClusterId = _cluster.ClusterId,
-            ControllerId = ReachableBrokers.ControllerOn(services, image, context.Client.Listener),
+            ClusterId = cluster.ClusterId,
+            ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
             ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
-                ? AuthorizedOperations.OnCluster(_authorizer, context)
+                ? AuthorizedOperations.OnCluster(authorizer, context)
                 : AuthorizedOperations.NotAsked,
         };
 
@@ -167,7 +173,7 @@ internal sealed class MetadataHandler(HandlerServices services)
         foreach (var topic in image.TopicsByName.Values)
         {
             // When listing all topics, silently omit those that the client may not describe (KP-85).
-            if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name, OnDenial.LeaveOut)) continue;
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.LeaveOut)) continue;
             response.Topics.Add(Describe(context, request, image, topic));
         }
     }
@@ -191,7 +197,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     {
         if (context.Version < 12) return Failed(context, asked.Name, asked.TopicId, ErrorCode.UnknownTopicId);
         if (!image.TryGetTopic(asked.TopicId, out var topic)) return Failed(context, null, asked.TopicId, ErrorCode.UnknownTopicId);
-        if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Name))
+        if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name))
             return Failed(context, null, asked.TopicId, ErrorCode.TopicAuthorizationFailed);
         return Describe(context, request, image, topic);
     }
@@ -200,7 +206,7 @@ internal sealed class MetadataHandler(HandlerServices services)
         RequestContext context, MetadataRequest request, MetadataImage image, string? name, Dictionary<string, ErrorCode> refusals)
     {
         if (name is null || TopicNames.Check(name) is not null) return Failed(context, name, Guid.Empty, ErrorCode.InvalidTopicException);
-        if (!_authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, name))
+        if (!authorizer.AllowsTopic(context, AclOperation.Describe, name))
             return Failed(context, name, Guid.Empty, ErrorCode.TopicAuthorizationFailed);
         if (image.TryGetTopic(name, out var topic)) return Describe(context, request, image, topic);
         return Failed(context, name, Guid.Empty, refusals.GetValueOrDefault(name, ErrorCode.UnknownTopicOrPartition));
@@ -214,7 +220,7 @@ internal sealed class MetadataHandler(HandlerServices services)
             TopicId = topic.Id,
             IsInternal = topic.IsInternal,
             TopicAuthorizedOperations = request.IncludeTopicAuthorizedOperations
-                ? AuthorizedOperations.OnTopic(_authorizer, context, topic.Name)
+                ? AuthorizedOperations.OnTopic(authorizer, context, topic.Name)
                 : AuthorizedOperations.NotAsked,
         };
         foreach (var partition in topic.Partitions) answer.Partitions.Add(Describe(context, image, topic, partition));
@@ -224,7 +230,7 @@ internal sealed class MetadataHandler(HandlerServices services)
     private MetadataResponse.Partition Describe(
         RequestContext context, MetadataImage image, TopicImage topic, PartitionImage partition)
     {
-        var view = PartitionView.Of(services, image, topic, partition, context.Client.Listener, context.Version);
+        var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, context.Version);
         return new MetadataResponse.Partition
         {
             ErrorCode = view.Error,

@@ -1,6 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -11,7 +12,10 @@ namespace RaftLog.Server.Handlers;
 /// KIP-320: returns the end offset of an epoch, so that a consumer can detect truncation. The current epoch ends at the log end offset, not the high
 /// watermark (KP-19). v2 leader-epoch fencing; v3 replica id; v4 flexible. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class OffsetForLeaderEpochHandler(HandlerServices services)
+internal sealed class OffsetForLeaderEpochHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions)
     : SyncRequestHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
     /// <inheritdoc/>
@@ -53,12 +57,12 @@ internal sealed class OffsetForLeaderEpochHandler(HandlerServices services)
     private OffsetForLeaderEpochResponse.EpochEndOffset Answer(
         RequestContext context, string topicName, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
-            && !services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topicName))
+        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.AskForOther)
+            && !authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
-        if (!services.Cluster.Image.TryGetTopic(topicName, out var topic) || (uint)asked.Partition >= (uint)topic.Partitions.Length)
+        if (!cluster.Image.TryGetTopic(topicName, out var topic) || (uint)asked.Partition >= (uint)topic.Partitions.Length)
             return Failed(ErrorCode.UnknownTopicOrPartition);
-        if (!services.Partitions.TryGet(topic.GroupOf(asked.Partition), out var partition))
+        if (!partitions.TryGet(topic.GroupOf(asked.Partition), out var partition))
             return Failed(ErrorCode.NotLeaderOrFollower);
         var status = partition.Status;
         var error = Leadership.CheckEpoch(status, asked.CurrentLeaderEpoch);

@@ -17,16 +17,16 @@ internal readonly record struct PartitionView(
     ErrorCode Error, int LeaderId, int LeaderEpoch, List<int> Replicas, List<int> InSync, List<int> Offline)
 {
     /// <summary>Describes a partition for clients of <paramref name="listener"/>.</summary>
-    /// <param name="services">Provides the leadership information.</param>
+    /// <param name="leadership">Looks up the leader.</param>
     /// <param name="image">The metadata.</param>
     /// <param name="topic">The partition's topic.</param>
     /// <param name="partition">The partition.</param>
     /// <param name="listener">The request's listener; null for callers that will not connect to the leader.</param>
     /// <param name="version">The Metadata API version whose rules apply.</param>
     internal static PartitionView Of(
-        HandlerServices services, MetadataImage image, TopicImage topic, PartitionImage partition, string? listener, short version)
+        Leadership leadership, MetadataImage image, TopicImage topic, PartitionImage partition, string? listener, short version)
     {
-        var known = Leadership.Of(services, image, topic, partition);
+        var known = leadership.Of(image, topic, partition);
         var error = ErrorOf(image, known.Leader, listener);
         var leader = error == ErrorCode.None ? known.Leader : NodeId.None;
         var nodes = partition.Replicas;

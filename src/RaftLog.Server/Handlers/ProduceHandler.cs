@@ -9,6 +9,7 @@ using RaftLog.Server.Cluster;
 using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Producing;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers;
@@ -21,7 +22,16 @@ namespace RaftLog.Server.Handlers;
 /// transactional id is ignored for non-transactional batches. Divergences from Kafka: an unauthorized transactional id fails only the transactional
 /// batches, and verification cannot be disabled.
 /// </remarks>
-internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<ProduceRequest, ProduceResponse>
+internal sealed class ProduceHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    Leadership leadership,
+    TransactionService transactions,
+    PayloadPool payloads,
+    TimeProvider calendar,
+    ProduceDependencies operationDependencies)
+    : RequestHandler<ProduceRequest, ProduceResponse>
 {
     /// <summary>The only client id that may write to internal topics, as in Kafka.</summary>
     private const string AdminClientId = "__admin_client";
@@ -36,21 +46,19 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     private static readonly BatchRejection InternalTopic =
         new(ErrorCode.InvalidTopicException, "Clients may not write to internal topics.");
 
-    private readonly IClusterMetadata _cluster = services.Cluster;
-
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
     {
-        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, services);
+        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
         var acks = request.Acks switch
         {
             0 => AckLevel.None,
             1 => AckLevel.Leader,
             _ => AckLevel.Quorum,
         };
-        var operation = new ProduceOperation(context, acks, answers, services);
-        var image = _cluster.Image;
-        var nowMs = services.NowMs;
+        var operation = new ProduceOperation(context, acks, answers, operationDependencies);
+        var image = cluster.Image;
+        var nowMs = calendar.GetUtcNow().ToUnixTimeMilliseconds();
         var verifier = VerifierOf(context, request);
         var slot = 0;
         try
@@ -80,15 +88,15 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     protected override ProduceResponse? Refuse(RequestContext context, ProduceRequest request, ErrorCode error)
     {
         if (request.Acks == 0) return null;
-        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, services);
+        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
         for (var slot = 0; slot < answers.Slots; slot++) answers.Refused(slot, Plain(error));
         return answers.Response;
     }
 
     /// <summary>Returns null if the request is not allowed to contain transactional batches.</summary>
     private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
-        request.TransactionalId is { Length: > 0 } id && Producers.MayUse(services, context, id)
-            ? new ProduceVerifier(services.Transactions, id, adds: context.Version >= JoinsByWritingFromVersion)
+        request.TransactionalId is { Length: > 0 } id && Producers.MayUse(authorizer, transactions, context, id)
+            ? new ProduceVerifier(transactions, id, adds: context.Version >= JoinsByWritingFromVersion)
             : null;
 
     /// <summary>Returns the error that applies to the whole topic, or null if there is none.</summary>
@@ -106,7 +114,7 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
             ? image.TryGetTopic(asked.TopicId, out topic)
             : image.TryGetTopic(asked.Name, out topic);
         if (!isKnown && context.Version >= TopicIdsFromVersion) return UnknownTopicId;
-        if (!services.Authorizer.Allows(context, AclOperation.Write, AclResource.Topic, topic?.Name ?? asked.Name)) return Unauthorized;
+        if (!authorizer.AllowsTopic(context, AclOperation.Write, topic?.Name ?? asked.Name)) return Unauthorized;
         if (!isKnown) return UnknownTopic;
         return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // not null if isKnown
     }
@@ -137,9 +145,9 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
 
         var records = asked.Records.Bytes.Span;
         var refusal = BatchAdmission.Admit(
-            new ReceivedRecords(records, context.Frame, services.Payloads),
+            new ReceivedRecords(records, context.Frame, payloads),
             new TopicPartition(topic.Name, asked.Index),
-            _cluster.Configs.TopicSettings(_cluster.Image, topic),
+            cluster.Configs.TopicSettings(cluster.Image, topic),
             context.Version,
             topic.IsInternal ? null : verifier,
             nowMs,
@@ -164,9 +172,9 @@ internal sealed class ProduceHandler(HandlerServices services) : RequestHandler<
     /// </summary>
     private bool TryFind(RaftGroupId group, ProduceRequest.PartitionProduceData asked, [NotNullWhen(true)] out Partition? partition)
     {
-        if (services.Partitions.TryGet(group, out partition)) return true;
-        if (asked.Records.Bytes.Length >= RecordBatchHeader.Bytes) services.Partitions.NoteRefusal(group, new RecordBatchHeader(asked.Records.Bytes.Span));
-        return services.Partitions.TryGet(group, out partition);
+        if (partitions.TryGet(group, out partition)) return true;
+        if (asked.Records.Bytes.Length >= RecordBatchHeader.Bytes) partitions.NoteRefusal(group, new RecordBatchHeader(asked.Records.Bytes.Span));
+        return partitions.TryGet(group, out partition);
     }
 
     private static BatchRejection Plain(ErrorCode error) => new(error, error.DefaultMessage());

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Handlers;
 
@@ -20,11 +21,11 @@ internal static class ReachableBrokers
     /// Returns the controller's id if clients can reach it, otherwise the id of this broker, which forwards. Clients fail if the controller is not in
     /// the broker list (KP-14, KP-75). Returns -1 if this broker is not listed either.
     /// </summary>
-    internal static int ControllerOn(HandlerServices services, MetadataImage image, string listener)
+    internal static int ControllerOn(IClusterMetadata cluster, MetadataImage image, string listener)
     {
-        var controller = services.Cluster.Controller;
+        var controller = cluster.Controller;
         if (IsReachable(controller)) return controller.Value;
-        var self = services.Cluster.SelfId;
+        var self = cluster.SelfId;
         return IsReachable(self) ? self.Value : -1;
 
         bool IsReachable(NodeId node) =>

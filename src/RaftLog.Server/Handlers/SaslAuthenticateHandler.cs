@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
@@ -10,14 +11,15 @@ namespace RaftLog.Server.Handlers;
 
 /// <summary>SaslAuthenticate (key 36), versions 0-2, and raw SASL tokens without a request header.</summary>
 /// <remarks>v1 returns the session lifetime (KIP-368). Divergences from Kafka: an unknown user fails no earlier than a wrong password.</remarks>
-internal sealed class SaslAuthenticateHandler(HandlerServices services) : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(services.Logger)
+internal sealed class SaslAuthenticateHandler(ILogger logger)
+    : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<SaslAuthenticateResponse> AnswerAsync(RequestContext context, SaslAuthenticateRequest request)
     {
         if (context.Client.Login is not { } login)
         {
-            Connections.Log.SaslRefused(services.Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            Connections.Log.SaslRefused(Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
             return Fail(context, ErrorCode.IllegalSaslState);
         }
 

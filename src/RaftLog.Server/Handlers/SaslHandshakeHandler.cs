@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
@@ -11,14 +12,15 @@ namespace RaftLog.Server.Handlers;
 /// After v0 the client sends raw tokens; after v1 it uses SaslAuthenticate. A listener without SASL returns ILLEGAL_SASL_STATE, because some clients
 /// disconnect without a useful error if the API is missing. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class SaslHandshakeHandler(HandlerServices services) : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
+internal sealed class SaslHandshakeHandler(ILogger logger)
+    : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
     /// <inheritdoc/>
     protected override SaslHandshakeResponse Answer(RequestContext context, SaslHandshakeRequest request)
     {
         if (context.Client.Login is not { } login)
         {
-            Connections.Log.SaslRefused(services.Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            Connections.Log.SaslRefused(logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
             return Refuse(context, request, ErrorCode.IllegalSaslState);
         }
 

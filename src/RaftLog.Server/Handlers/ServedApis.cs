@@ -1,7 +1,9 @@
 using RaftLog.Protocol;
+using RaftLog.Server.Fetching;
 using RaftLog.Server.Handlers.Admin;
 using RaftLog.Server.Handlers.ConsumerGroups;
 using RaftLog.Server.Handlers.Transactions;
+using RaftLog.Server.Producing;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using static RaftLog.Protocol.AclOperation;
@@ -14,19 +16,28 @@ internal static class ServedApis
     /// <summary>The table for a broker built from <paramref name="services"/>.</summary>
     internal static ApiTable Build(HandlerServices services)
     {
+        var authorizer = services.Authorizer;
+        var cluster = services.Cluster;
+        var logger = services.Logger;
+        var time = services.Time;
+        var partitions = services.Partitions;
+        var leadership = services.Leadership;
+        var produce = new ProduceDependencies(services.Deadlines, services.Metrics, services.Taps, services.DecompressedBytesMax);
+        var fetch = new FetchDependencies(
+            authorizer, cluster, leadership, services.Quotas, services.Deadlines, services.Blocking, services.Metrics, services.Taps, services.Fetch, time, logger);
         ApiTable? table = null;
         table = new ApiTable(
         [
-            Concurrent(ApiKey.Produce, new ProduceHandler(services), OnTopic(Write), TransactionApis.OnId(Write)),
-            Concurrent(ApiKey.Fetch, new FetchHandler(services), OnTopic(Read)),
-            Concurrent(ApiKey.ListOffsets, new ListOffsetsHandler(services), OnTopic(Describe)),
-            Concurrent(ApiKey.Metadata, new MetadataHandler(services), OnTopic(Describe), OnTopic(Create), OnCluster(Create)),
-            Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(services, () => table!)), // set before a request can come
-            Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(services)),
-            new(ApiKey.SaslAuthenticate, Apis.AdvertisedVersions(ApiKey.SaslAuthenticate), RequestOrder.Exclusive, [], new SaslAuthenticateHandler(services)),
-            Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(services), OnCluster(IdempotentWrite), OnTopic(Write), TransactionApis.OnId(Write)),
-            Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(services), OnCluster(ClusterAction), OnTopic(Describe)),
-            Concurrent(ApiKey.DescribeProducers, new DescribeProducersHandler(services), OnTopic(Read)),
+            Concurrent(ApiKey.Produce, new ProduceHandler(authorizer, cluster, partitions, leadership, services.Transactions, services.Payloads, services.Calendar, produce), OnTopic(Write), TransactionApis.OnId(Write)),
+            Concurrent(ApiKey.Fetch, new FetchHandler(authorizer, cluster, partitions, services.Fetch, time, fetch), OnTopic(Read)),
+            Concurrent(ApiKey.ListOffsets, new ListOffsetsHandler(authorizer, cluster, partitions, services.Blocking, time, logger), OnTopic(Describe)),
+            Concurrent(ApiKey.Metadata, new MetadataHandler(authorizer, cluster, leadership, services.Quotas, services.Audit, time, logger), OnTopic(Describe), OnTopic(Create), OnCluster(Create)),
+            Concurrent(ApiKey.ApiVersions, new ApiVersionsHandler(cluster, services.Metrics, () => table!)), // set before a request can come
+            Concurrent(ApiKey.SaslHandshake, new SaslHandshakeHandler(logger)),
+            new(ApiKey.SaslAuthenticate, Apis.AdvertisedVersions(ApiKey.SaslAuthenticate), RequestOrder.Exclusive, [], new SaslAuthenticateHandler(logger)),
+            Concurrent(ApiKey.InitProducerId, new InitProducerIdHandler(authorizer, cluster, services.Transactions, logger), OnCluster(IdempotentWrite), OnTopic(Write), TransactionApis.OnId(Write)),
+            Concurrent(ApiKey.OffsetForLeaderEpoch, new OffsetForLeaderEpochHandler(authorizer, cluster, partitions), OnCluster(ClusterAction), OnTopic(Describe)),
+            Concurrent(ApiKey.DescribeProducers, new DescribeProducersHandler(authorizer, cluster, partitions, logger), OnTopic(Read)),
             .. AdminApis.Rows(services),
             .. GroupApis.Rows(services),
             .. TransactionApis.Rows(services),

@@ -1,4 +1,5 @@
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;
 using RaftLog.Server.Fetching;
 using RaftLog.Server.Requests;
@@ -16,20 +17,20 @@ internal static class StaleMetadata
     internal static readonly TimeSpan CloseAfter = TimeSpan.FromSeconds(2);
 
     /// <summary>Closes the connection after this response if the client keeps getting errors that newer metadata might resolve.</summary>
-    internal static void CloseIfClientIsStuck(HandlerServices services, RequestContext context, IEnumerable<ErrorCode> errors)
+    internal static void CloseIfClientIsStuck(IClusterMetadata cluster, TimeProvider time, RequestContext context, IEnumerable<ErrorCode> errors)
     {
-        if (!services.Cluster.IsStale || !errors.Any(MayBeOutdated)) return;
-        var since = context.Client.FirstStaleResponse ??= services.Time.GetTimestamp();
-        if (services.Time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionCloseReason.StaleMetadata;
+        if (!cluster.IsStale || !errors.Any(MayBeOutdated)) return;
+        var since = context.Client.FirstStaleResponse ??= time.GetTimestamp();
+        if (time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionCloseReason.StaleMetadata;
     }
 
     /// <summary>
     /// Makes the leaders of fetched partitions contact their followers. A quiesced leader (ADR 0010) would otherwise never step down, and its
     /// consumers would get empty responses for as long as the broker is isolated.
     /// </summary>
-    internal static void CheckLeaderships(HandlerServices services, List<FetchTarget> targets)
+    internal static void CheckLeaderships(IClusterMetadata cluster, List<FetchTarget> targets)
     {
-        if (!services.Cluster.IsStale) return;
+        if (!cluster.IsStale) return;
         foreach (var target in targets)
         {
             if (target.Partition is { Status.IsLeader: true } partition) _ = partition.ConfirmReadAsync();

@@ -1,7 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
-using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
 
 namespace RaftLog.Server.Producing;
@@ -25,7 +24,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private readonly RequestContext _context;
     private readonly AckLevel _acks;
     private readonly ProduceResponseBuilder _answers;
-    private readonly HandlerServices _services;
+    private readonly ProduceDependencies _dependencies;
     private readonly Batch[] _batches;
     private long _decompressionLeft = DecompressedBytesMin;
     private int _remaining;
@@ -34,13 +33,13 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     /// <param name="context">The request.</param>
     /// <param name="acks">The required acknowledgement level.</param>
     /// <param name="answers">Collects the outcomes, in one slot per partition.</param>
-    /// <param name="services">Provides the deadline wheel and the metrics.</param>
-    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder answers, HandlerServices services)
+    /// <param name="dependencies">Provides the deadline wheel and the metrics.</param>
+    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder answers, ProduceDependencies dependencies)
     {
         _context = context;
         _acks = acks;
         _answers = answers;
-        _services = services;
+        _dependencies = dependencies;
         _batches = new Batch[answers.Slots];
 
         // The extra count prevents a response while the handler is still posting batches.
@@ -48,7 +47,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     }
 
     /// <summary>The maximum decompressed size of the next batch. Handler thread only.</summary>
-    internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _services.DecompressedBytesMax);
+    internal int DecompressedBytesMax => (int)Math.Clamp(_decompressionLeft, 0, _dependencies.DecompressedBytesMax);
 
     /// <summary>Counts a batch, valid or not, against the request's limit on decompression.</summary>
     internal void Validated(int bytes, int decompressedBytes) => _decompressionLeft += (CompressionRatioMax * bytes) - decompressedBytes;
@@ -75,8 +74,8 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         {
             // Count the batch even if the request has already timed out.
             ref readonly var batch = ref _batches[slot];
-            _services.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
-            if (_services.Taps.AreOpen && _answers.GroupOf(slot) is { } group) _services.Taps.Produced(group, batch.Bytes, outcome.Times);
+            _dependencies.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
+            if (_dependencies.Taps.AreOpen && _answers.GroupOf(slot) is { } group) _dependencies.Taps.Produced(group, batch.Bytes, outcome.Times);
         }
 
         lock (_lock)
@@ -102,10 +101,10 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal void Posted(TimeSpan patience)
     {
         if (Release()) return;
-        _services.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendTimeout);
+        _dependencies.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendTimeout);
 
         // The last outcome may have arrived before the deadline was added, and so not cancelled it.
-        if (IsFinished) _services.Deadlines.Cancel(this);
+        if (IsFinished) _dependencies.Deadlines.Cancel(this);
     }
 
     /// <inheritdoc/>
@@ -148,7 +147,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             _isFinished = true;
         }
 
-        _services.Deadlines.Cancel(this);
+        _dependencies.Deadlines.Cancel(this);
         Answer();
         return true;
     }
@@ -156,7 +155,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private void Answer()
     {
         _context.Note(_answers.FirstError);
-        if (_services.Taps.AreOpen) _answers.TapRefusals();
+        if (_dependencies.Taps.AreOpen) _answers.TapRefusals(_dependencies.Taps);
         if (_acks != AckLevel.None) _answers.GiveTo(_context);
         else if (_answers.FirstError == ErrorCode.None) _context.RespondNothing();
 

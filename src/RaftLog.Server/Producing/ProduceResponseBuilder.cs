@@ -2,8 +2,10 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Taps;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Producing;
@@ -16,18 +18,22 @@ internal sealed class ProduceResponseBuilder
     private readonly List<ProduceResponse.PartitionProduceResponse> _slots = [];
     private readonly List<RaftGroupId?> _groups = [];
     private List<int>? _misdirected;
-    private readonly HandlerServices _services;
+    private readonly Leadership _leadership;
+    private readonly IPartitionLookup _partitions;
+    private readonly NodeId _self;
     private readonly string _listener;
     private readonly short _version;
     private readonly bool _isTransactional;
     private int _recordErrors;
 
-    internal ProduceResponseBuilder(ProduceRequest request, short version, string listener, HandlerServices services)
+    internal ProduceResponseBuilder(ProduceRequest request, short version, string listener, Leadership leadership, IPartitionLookup partitions, NodeId self)
     {
         _version = version;
         _isTransactional = !string.IsNullOrEmpty(request.TransactionalId);
         _listener = listener;
-        _services = services;
+        _leadership = leadership;
+        _partitions = partitions;
+        _self = self;
         foreach (var topic in request.TopicData)
         {
             var answer = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
@@ -103,11 +109,11 @@ internal sealed class ProduceResponseBuilder
     }
 
     /// <summary>Reports the failed batches to the traffic taps.</summary>
-    internal void TapRefusals()
+    internal void TapRefusals(TrafficTaps taps)
     {
         for (var slot = 0; slot < _slots.Count; slot++)
         {
-            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) _services.Taps.Refused(group, row.ErrorCode, row.ErrorMessage);
+            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) taps.Refused(group, row.ErrorCode, row.ErrorMessage);
         }
     }
 
@@ -131,7 +137,7 @@ internal sealed class ProduceResponseBuilder
     /// </summary>
     private void HintAtLeader(int slot)
     {
-        if (_groups[slot] is not { } group || Leadership.HintAt(_services, group, _listener) is not { } hint) return;
+        if (_groups[slot] is not { } group || _leadership.HintAt(group, _listener) is not { } hint) return;
         var leader = hint.Known.Leader.Value;
         _slots[slot].CurrentLeader.LeaderId = leader;
         _slots[slot].CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
@@ -148,12 +154,12 @@ internal sealed class ProduceResponseBuilder
     /// <summary>Returns an explanatory message if the error code alone is not actionable.</summary>
     private string? Explain(int slot, ProduceStatus status) => status switch
     {
-        ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) =>
+        ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
             $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",
-        ProduceStatus.StorageError when _groups[slot] is { } group && _services.Partitions.TryGet(group, out var partition) => partition.StorageShortage switch
+        ProduceStatus.StorageError when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) => partition.StorageShortage switch
         {
-            DiskFailure.Full => $"The disk of broker {_services.Cluster.SelfId} is full. Trim or delete a topic, or enlarge the volume.",
-            DiskFailure.Resources => $"Broker {_services.Cluster.SelfId} has too many open files, or no kernel memory. Its log has the details.",
+            DiskFailure.Full => $"The disk of broker {_self} is full. Trim or delete a topic, or enlarge the volume.",
+            DiskFailure.Resources => $"Broker {_self} has too many open files, or no kernel memory. Its log has the details.",
             _ => null,
         },
         ProduceStatus.Overloaded => "The partition leader has too much uncommitted data. Retry the request.",

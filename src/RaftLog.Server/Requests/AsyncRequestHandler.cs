@@ -10,6 +10,9 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
+    /// <summary>The logger for failed requests.</summary>
+    protected ILogger Logger => logger;
+
     /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request)
     {

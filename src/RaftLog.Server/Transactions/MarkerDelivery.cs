@@ -26,6 +26,7 @@ internal sealed class MarkerDelivery
 
     private readonly CoordinatorServices _services;
     private readonly GroupCoordinator _groups;
+    private readonly Leadership _leadership;
     private readonly TimeProvider _time;
     private readonly TransactionMetrics _metrics;
     private readonly BatchedCalls<MarkerRow> _calls;
@@ -33,6 +34,7 @@ internal sealed class MarkerDelivery
     internal MarkerDelivery(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
     {
         (_services, _groups, _time, _metrics) = (services, groups, time, metrics);
+        _leadership = new Leadership(services.Cluster, services.Partitions);
         _calls = new BatchedCalls<MarkerRow>(services.Cluster.SelfId, peers, time, AppendAllAsync);
     }
 
@@ -90,7 +92,7 @@ internal sealed class MarkerDelivery
         }
 
         var calls = new List<(IEnumerable<TopicPartition> Partitions, Task<ErrorCode> Outcome)>();
-        foreach (var led in known.GroupBy(partition => Leadership.Of(_services.Partitions, _services.Cluster, image, partition.Id).Leader))
+        foreach (var led in known.GroupBy(partition => _leadership.Of(image, partition.Id).Leader))
         {
             var row = new MarkerRow(order.Marker, kind, [.. led.Select(static partition => partition.Id)]);
             calls.Add((led.Select(static partition => partition.Name), _calls.AskAsync(led.Key, row)));

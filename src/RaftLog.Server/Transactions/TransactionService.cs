@@ -18,6 +18,7 @@ internal sealed class TransactionService : IDisposable
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(3);
 
     private readonly CoordinatorServices _services;
+    private readonly Leadership _leadership;
     private readonly TimeProvider _time;
     private readonly BatchedCalls<JoinRow> _joins;
 
@@ -29,6 +30,7 @@ internal sealed class TransactionService : IDisposable
     internal TransactionService(CoordinatorServices services, GroupCoordinator groups, IPeerCalls peers, TimeProvider time, TransactionMetrics metrics)
     {
         (_services, _time) = (services, time);
+        _leadership = new Leadership(services.Cluster, services.Partitions);
         _joins = new BatchedCalls<JoinRow>(services.Cluster.SelfId, peers, time, JoinHereAsync);
         Markers = new MarkerDelivery(services, groups, peers, time, metrics);
         Coordinator = new TransactionCoordinator(services, Markers, metrics);
@@ -77,7 +79,7 @@ internal sealed class TransactionService : IDisposable
         for (var attempts = new LeaderRetryBackoff(_time); attempts.Elapsed < JoinTimeout; await attempts.PauseAsync())
         {
             if (!Coordinator.TryLocate(transactionalId, out var home)) break;
-            var error = await _joins.AskAsync(Leadership.Of(_services.Partitions, _services.Cluster, _services.Cluster.Image, home).Leader, row);
+            var error = await _joins.AskAsync(_leadership.Of(_services.Cluster.Image, home).Leader, row);
             if (error == ErrorCode.ProducerFenced) return ErrorCode.InvalidProducerEpoch;
             if (error is ErrorCode.None or ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping) return error;
         }

@@ -1,12 +1,15 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>Base class for CreateAcls and DeleteAcls. Authorizes the client, and returns SECURITY_DISABLED if there is no authorizer.</summary>
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
-internal abstract class AclChangeHandler<TRequest, TResponse>(HandlerServices services) : AdminHandler<TRequest, TResponse>(services)
+internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer authorizer, ILogger logger)
+    : AsyncRequestHandler<TRequest, TResponse>(logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
@@ -15,8 +18,8 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(HandlerServices se
     /// <inheritdoc/>
     protected sealed override async Task<TResponse> AnswerAsync(RequestContext context, TRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (Services.Authorizer.HasRules) return await ChangeAsync(context, request);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (authorizer.HasRules) return await ChangeAsync(context, request);
         context.Note(ErrorCode.SecurityDisabled);
         return ResponseOf(request, ErrorCode.SecurityDisabled, NoAuthorizer);
     }

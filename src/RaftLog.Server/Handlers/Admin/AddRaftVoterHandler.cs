@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -11,22 +13,25 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Makes a registered broker a voter in the metadata group. Responds once the group's configuration includes it; v1+ can request a response as soon
 /// as the change is decided. Divergences from Kafka: the listeners come from the broker's registration, not from the request.
 /// </remarks>
-internal sealed class AddRaftVoterHandler(HandlerServices services) : AdminHandler<AddRaftVoterRequest, AddRaftVoterResponse>(services)
+internal sealed class AddRaftVoterHandler(
+    IAuthorizer authorizer,
+    MetadataWriter writer,
+    MetadataVoters voters,
+    ILogger logger)
+    : AsyncRequestHandler<AddRaftVoterRequest, AddRaftVoterResponse>(logger)
 {
-    private readonly MetadataVoters _voters = new(services);
-
     /// <inheritdoc/>
     protected override async Task<AddRaftVoterResponse> AnswerAsync(RequestContext context, AddRaftVoterRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (_voters.CheckCluster(request.ClusterId) is { } wrong) return Answer(context, ErrorCode.InconsistentClusterId, wrong);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (voters.CheckCluster(request.ClusterId) is { } wrong) return Answer(context, ErrorCode.InconsistentClusterId, wrong);
         var node = new NodeId(request.VoterId);
         if (node.IsNone || request.VoterDirectoryId == Guid.Empty)
             return Answer(context, ErrorCode.InvalidRequest, "Add voter request didn't include a valid voter");
-        var voted = _voters.Votes(node, request.VoterDirectoryId);
-        var result = await DecideAsync(machine => _voters.Add(machine, node, request.VoterDirectoryId), request.TimeoutMs);
+        var voted = voters.Votes(node, request.VoterDirectoryId);
+        var result = await writer.DecideAsync(machine => voters.Add(machine, node, request.VoterDirectoryId), request.TimeoutMs);
         if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
-        if (context.Version == 0 || request.AckWhenCommitted) await _voters.WaitUntilAsync(node, votes: true, ControllerTimeouts.Of(request));
+        if (context.Version == 0 || request.AckWhenCommitted) await voters.WaitUntilAsync(node, votes: true, ControllerTimeouts.Of(request));
         return Answer(context, ErrorCode.None, null);
     }
 

@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
@@ -14,46 +15,56 @@ internal static class AdminApis
     /// <summary>One row per API of this folder.</summary>
     internal static IEnumerable<ServedApi> Rows(HandlerServices services)
     {
+        var authorizer = services.Authorizer;
+        var cluster = services.Cluster;
+        var logger = services.Logger;
+        var time = services.Time;
+        var writer = new MetadataWriter(cluster, time);
+        var voters = new MetadataVoters(cluster, services.Quorum, time);
+        var topicLog = new TopicChangeLogger(logger, cluster.Configs);
         return
         [
-            Controlled(ApiKey.CreateTopics, new CreateTopicsHandler(services), OnCluster(Create), OnTopic(Create), OnTopic(DescribeConfigs)),
-            Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(services), OnCluster(Delete), OnTopic(Delete), OnTopic(Describe)),
-            Exclusive(ApiKey.DeleteRecords, new DeleteRecordsHandler(services), OnTopic(Delete)),
-            Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(services), OnCluster(Describe)),
-            Exclusive(ApiKey.CreateAcls, new ControllerHandler(services, new CreateAclsHandler(services), ClusterFeatures.AccessLevel), OnCluster(Alter)),
-            Exclusive(ApiKey.DeleteAcls, new ControllerHandler(services, new DeleteAclsHandler(services), ClusterFeatures.AccessLevel), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeConfigs, new DescribeConfigsHandler(services), OnConfigs(DescribeConfigs)),
-            Controlled(ApiKey.AlterConfigs, new AlterConfigsHandler(services), OnConfigs(AlterConfigs)),
-            Concurrent(ApiKey.AlterReplicaLogDirs, new AlterReplicaLogDirsHandler(services), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeLogDirs, new DescribeLogDirsHandler(services), OnCluster(Describe)),
-            Controlled(ApiKey.CreatePartitions, new CreatePartitionsHandler(services), OnTopic(Alter)),
-            Controlled(ApiKey.ElectLeaders, new ElectLeadersHandler(services), OnCluster(Alter)),
-            Controlled(ApiKey.IncrementalAlterConfigs, new IncrementalAlterConfigsHandler(services), OnConfigs(AlterConfigs)),
-            Controlled(ApiKey.AlterPartitionReassignments, new AlterPartitionReassignmentsHandler(services), OnCluster(Alter)),
-            Controlled(ApiKey.ListPartitionReassignments, new ListPartitionReassignmentsHandler(services), OnCluster(Describe)),
-            Concurrent(ApiKey.DescribeClientQuotas, new DescribeClientQuotasHandler(services), OnCluster(DescribeConfigs)),
+            Controlled(ApiKey.CreateTopics, new CreateTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger), OnCluster(Create), OnTopic(Create), OnTopic(DescribeConfigs)),
+            Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger), OnCluster(Delete), OnTopic(Delete), OnTopic(Describe)),
+            Exclusive(ApiKey.DeleteRecords, new DeleteRecordsHandler(authorizer, cluster, services.Partitions, services.Blocking, time, logger), OnTopic(Delete)),
+            Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(authorizer, cluster), OnCluster(Describe)),
+            Exclusive(ApiKey.CreateAcls, OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel), OnCluster(Alter)),
+            Exclusive(ApiKey.DeleteAcls, OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel), OnCluster(Alter)),
+            Concurrent(ApiKey.DescribeConfigs, new DescribeConfigsHandler(authorizer, cluster), OnConfigs(DescribeConfigs)),
+            Controlled(ApiKey.AlterConfigs, new AlterConfigsHandler(authorizer, writer, topicLog, logger), OnConfigs(AlterConfigs)),
+            Concurrent(ApiKey.AlterReplicaLogDirs, new AlterReplicaLogDirsHandler(authorizer, cluster, services.Partitions, services.LogDirectories), OnCluster(Alter)),
+            Concurrent(ApiKey.DescribeLogDirs, new DescribeLogDirsHandler(authorizer, services.LogDirectories), OnCluster(Describe)),
+            Controlled(ApiKey.CreatePartitions, new CreatePartitionsHandler(authorizer, writer, topicLog, services.Quotas, logger), OnTopic(Alter)),
+            Controlled(ApiKey.ElectLeaders, new ElectLeadersHandler(authorizer, services.Leadership, writer, services.Transfers, services.UncleanElections, time, logger), OnCluster(Alter)),
+            Controlled(ApiKey.IncrementalAlterConfigs, new IncrementalAlterConfigsHandler(authorizer, writer, topicLog, logger), OnConfigs(AlterConfigs)),
+            Controlled(ApiKey.AlterPartitionReassignments, new AlterPartitionReassignmentsHandler(authorizer, writer, logger), OnCluster(Alter)),
+            Controlled(ApiKey.ListPartitionReassignments, new ListPartitionReassignmentsHandler(authorizer, writer, logger), OnCluster(Describe)),
+            Concurrent(ApiKey.DescribeClientQuotas, new DescribeClientQuotasHandler(authorizer, cluster), OnCluster(DescribeConfigs)),
             Exclusive(
                 ApiKey.AlterClientQuotas,
-                new ControllerHandler(services, new AlterClientQuotasHandler(services), ClusterFeatures.AccessLevel),
+                OnController(new AlterClientQuotasHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel),
                 OnCluster(AlterConfigs)),
-            Concurrent(ApiKey.DescribeUserScramCredentials, new DescribeUserScramCredentialsHandler(services), OnCluster(Describe)),
+            Concurrent(ApiKey.DescribeUserScramCredentials, new DescribeUserScramCredentialsHandler(authorizer, cluster), OnCluster(Describe)),
             Exclusive(
                 ApiKey.AlterUserScramCredentials,
-                new ControllerHandler(services, new AlterUserScramCredentialsHandler(services), ClusterFeatures.UsersLevel),
+                OnController(new AlterUserScramCredentialsHandler(authorizer, writer, logger), ClusterFeatures.UsersLevel),
                 OnCluster(Alter)),
-            Controlled(ApiKey.DescribeQuorum, new DescribeQuorumHandler(services), OnCluster(Describe)),
-            Controlled(ApiKey.UpdateFeatures, new UpdateFeaturesHandler(services), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeCluster, new DescribeClusterHandler(services), OnCluster(Describe)),
-            Concurrent(ApiKey.ListConfigResources, new ListConfigResourcesHandler(services), OnCluster(DescribeConfigs)),
-            Controlled(ApiKey.UnregisterBroker, new UnregisterBrokerHandler(services), OnCluster(Alter)),
-            Controlled(ApiKey.AddRaftVoter, new AddRaftVoterHandler(services), OnCluster(Alter)),
-            Controlled(ApiKey.RemoveRaftVoter, new RemoveRaftVoterHandler(services), OnCluster(Alter)),
-            Concurrent(ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler(services), OnTopic(Describe)),
+            Controlled(ApiKey.DescribeQuorum, new DescribeQuorumHandler(authorizer, cluster, services.Quorum, services.Calendar, logger), OnCluster(Describe)),
+            Controlled(ApiKey.UpdateFeatures, new UpdateFeaturesHandler(authorizer, writer, logger), OnCluster(Alter)),
+            Concurrent(ApiKey.DescribeCluster, new DescribeClusterHandler(authorizer, cluster), OnCluster(Describe)),
+            Concurrent(ApiKey.ListConfigResources, new ListConfigResourcesHandler(authorizer, cluster), OnCluster(DescribeConfigs)),
+            Controlled(ApiKey.UnregisterBroker, new UnregisterBrokerHandler(authorizer, writer, logger), OnCluster(Alter)),
+            Controlled(ApiKey.AddRaftVoter, new AddRaftVoterHandler(authorizer, writer, voters, logger), OnCluster(Alter)),
+            Controlled(ApiKey.RemoveRaftVoter, new RemoveRaftVoterHandler(authorizer, services.Quorum, writer, voters, logger), OnCluster(Alter)),
+            Concurrent(ApiKey.DescribeTopicPartitions, new DescribeTopicPartitionsHandler(authorizer, cluster, services.Leadership, logger), OnTopic(Describe)),
         ];
 
         // Controller-only requests are forwarded. They are also exclusive: later requests on the connection wait for the response.
         ServedApi Controlled(ApiKey key, IRequestHandler handler, params AccessCheck[] checks) =>
-            Exclusive(key, new ControllerHandler(services, handler), checks);
+            Exclusive(key, OnController(handler), checks);
+
+        ControllerHandler OnController(IRequestHandler handler, int formatLevel = 0) =>
+            new(cluster, services.Quorum, services.Quotas, time, logger, handler, formatLevel);
     }
 
     private static AccessCheck OnTopic(AclOperation operation) => new(operation, AclResource.Topic);

@@ -1,9 +1,11 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -12,13 +14,13 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Divergences from Kafka: IP entities cannot be host names, because brokers may resolve them differently. A duplicated entity keeps all its quotas,
 /// whereas Kafka returns the same error but applies some of the changes.
 /// </remarks>
-internal sealed class AlterClientQuotasHandler(HandlerServices services)
-    : AdminHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(services)
+internal sealed class AlterClientQuotasHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<AlterClientQuotasResponse> AnswerAsync(RequestContext context, AlterClientQuotasRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.AlterConfigs)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.AlterConfigs)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var response = new AlterClientQuotasResponse();
         var alterations = new List<QuotaAlteration>();
         foreach (var entry in request.Entries)
@@ -28,7 +30,7 @@ internal sealed class AlterClientQuotasHandler(HandlerServices services)
             else alterations.Add(new(entity, [.. entry.Ops.Select(static op => new QuotaChange(op.Key, op.Remove ? null : op.Value))]));
         }
 
-        var results = await DecideAsync(machine => machine.DecideAlterQuotas([.. alterations], request.ValidateOnly), ControllerTimeouts.DefaultMs);
+        var results = await writer.DecideAsync(machine => machine.DecideAlterQuotas([.. alterations], request.ValidateOnly), ControllerTimeouts.DefaultMs);
         response.Entries.AddRange(results.Select(static result => RowOf(QuotaEntities.PartsOf(result.Entity), result.Error, result.Message)));
         foreach (var row in response.Entries) context.Note(row.ErrorCode);
         return response;

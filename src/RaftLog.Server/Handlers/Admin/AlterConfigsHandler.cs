@@ -1,14 +1,21 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>AlterConfigs (key 33), versions 0-2.</summary>
 /// <remarks>Replaces the whole config: omitted keys revert to their defaults. v2 flexible. Divergences from Kafka: none known.</remarks>
-internal sealed class AlterConfigsHandler(HandlerServices services)
-    : ConfigChangeHandler<AlterConfigsRequest, AlterConfigsResponse, ResourceReplacement>(services)
+internal sealed class AlterConfigsHandler(
+    IAuthorizer authorizer,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ILogger logger)
+    : ConfigChangeHandler<AlterConfigsRequest, AlterConfigsResponse, ResourceReplacement>(authorizer, writer, topicLog, logger)
 {
     /// <inheritdoc/>
     protected override IEnumerable<(ConfigResource Resource, ResourceReplacement Change)> ChangesOf(AlterConfigsRequest request) =>

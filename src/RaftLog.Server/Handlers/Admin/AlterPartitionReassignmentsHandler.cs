@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -12,20 +14,20 @@ namespace RaftLog.Server.Handlers.Admin;
 /// ListPartitionReassignments shows it until it completes. v1 can forbid changing the replication factor (KIP-860). Divergences from Kafka: a
 /// reassignment cancelled after it started stays listed until its new replicas are removed.
 /// </remarks>
-internal sealed class AlterPartitionReassignmentsHandler(HandlerServices services)
-    : AdminHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(services)
+internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<AlterPartitionReassignmentsResponse> AnswerAsync(
         RequestContext context, AlterPartitionReassignmentsRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<PartitionReassignment> rows =
         [
             .. request.Topics.SelectMany(static topic => topic.Partitions.Select(
                 row => new PartitionReassignment(topic.Name, row.PartitionIndex, row.Replicas?.ToImmutableArray()))),
         ];
-        var results = await DecideAsync(machine => machine.DecideReassign(rows, request.AllowReplicationFactorChange), request.TimeoutMs);
+        var results = await writer.DecideAsync(machine => machine.DecideReassign(rows, request.AllowReplicationFactorChange), request.TimeoutMs);
 
         var response = new AlterPartitionReassignmentsResponse { AllowReplicationFactorChange = request.AllowReplicationFactorChange };
         var next = 0;

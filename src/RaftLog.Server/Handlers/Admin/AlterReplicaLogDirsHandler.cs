@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,12 +11,16 @@ namespace RaftLog.Server.Handlers.Admin;
 /// A broker has one log directory, so replicas never change directory. kafka-reassign-partitions sends this request when it executes the rollback
 /// plan that it printed, and retries until the replica exists. v2 flexible. Divergences from Kafka: none for a single directory.
 /// </remarks>
-internal sealed class AlterReplicaLogDirsHandler(HandlerServices services)
+internal sealed class AlterReplicaLogDirsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    ILogDirectories logDirectories)
     : SyncRequestHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
 {
     /// <inheritdoc/>
     protected override AlterReplicaLogDirsResponse Answer(RequestContext context, AlterReplicaLogDirsRequest request) =>
-        services.Authorizer.Allows(context, AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName)
+        authorizer.AllowsCluster(context, AclOperation.Alter)
             ? Build(context, request, ErrorOf)
             : Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
@@ -48,10 +53,10 @@ internal sealed class AlterReplicaLogDirsHandler(HandlerServices services)
 
     private ErrorCode ErrorOf(string directory, string topicName, int partition)
     {
-        if (directory != services.LogDirectories.Path) return ErrorCode.LogDirNotFound;
-        return services.Cluster.Image.TryGetTopic(topicName, out var topic)
+        if (directory != logDirectories.Path) return ErrorCode.LogDirNotFound;
+        return cluster.Image.TryGetTopic(topicName, out var topic)
             && (uint)partition < (uint)topic.Partitions.Length
-            && services.Partitions.TryGet(topic.GroupOf(partition), out _)
+            && partitions.TryGet(topic.GroupOf(partition), out _)
             ? ErrorCode.None
             : ErrorCode.ReplicaNotAvailable;
     }

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 using RaftLog.Server.Security.Logins;
 
 namespace RaftLog.Server.Handlers.Admin;
@@ -13,19 +15,19 @@ namespace RaftLog.Server.Handlers.Admin;
 /// The request carries the salted password; only the derived keys are stored. Divergences from Kafka: one request may set both mechanisms for a user,
 /// which Kafka documents but its controller rejects. A salted password of the wrong length is rejected.
 /// </remarks>
-internal sealed class AlterUserScramCredentialsHandler(HandlerServices services)
-    : AdminHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(services)
+internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<AlterUserScramCredentialsResponse> AnswerAsync(RequestContext context, AlterUserScramCredentialsRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<ScramAlteration> alterations =
         [
             .. request.Deletions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, null)),
             .. request.Upsertions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, CredentialOf(row))),
         ];
-        var results = await DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), ControllerTimeouts.DefaultMs);
+        var results = await writer.DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), ControllerTimeouts.DefaultMs);
         var rows = results.Select(result =>
         {
             context.Note(result.Error);

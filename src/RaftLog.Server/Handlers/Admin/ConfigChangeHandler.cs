@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -11,7 +14,12 @@ namespace RaftLog.Server.Handlers.Admin;
 /// <typeparam name="TRequest">The request.</typeparam>
 /// <typeparam name="TResponse">The response.</typeparam>
 /// <typeparam name="TChange">The requested change to one resource.</typeparam>
-internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(HandlerServices services) : AdminHandler<TRequest, TResponse>(services)
+internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
+    IAuthorizer authorizer,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ILogger logger)
+    : AsyncRequestHandler<TRequest, TResponse>(logger)
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
@@ -22,13 +30,13 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(Handle
         var refusals = new Dictionary<ConfigResource, ErrorCode>();
         foreach (var (resource, _) in changes)
         {
-            var error = ConfigAccess.Check(Services.Authorizer, context, resource, AclOperation.AlterConfigs);
+            var error = ConfigAccess.Check(authorizer, context, resource, AclOperation.AlterConfigs);
             if (error != ErrorCode.None) refusals[resource] = error;
         }
 
         ImmutableArray<TChange> allowed =
             [.. changes.Where(change => !refusals.ContainsKey(change.Resource)).Select(static change => change.Change)];
-        var results = allowed.IsEmpty ? [] : await DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, Tell);
+        var results = allowed.IsEmpty ? [] : await writer.DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, Tell);
         var byResource = results.ToDictionary(static result => result.Resource);
 
         List<AlterConfigsResult> answers = [];
@@ -60,7 +68,7 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(Handle
     {
         foreach (var (resource, error, _) in altered)
         {
-            if (error == ErrorCode.None && resource.Type == ConfigResourceType.Topic) News.Altered(before, after, resource.Name);
+            if (error == ErrorCode.None && resource.Type == ConfigResourceType.Topic) topicLog.Altered(before, after, resource.Name);
         }
     }
 

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -11,14 +13,15 @@ namespace RaftLog.Server.Handlers.Admin;
 /// <remarks>
 /// v1 prefixed patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: filter-only values are rejected with an explanatory message.
 /// </remarks>
-internal sealed class CreateAclsHandler(HandlerServices services) : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(services)
+internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AclChangeHandler<CreateAclsRequest, CreateAclsResponse>(authorizer, logger)
 {
     /// <inheritdoc/>
     protected override async Task<CreateAclsResponse> ChangeAsync(RequestContext context, CreateAclsRequest request)
     {
         ImmutableArray<StandardAcl> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
         var response = new CreateAclsResponse();
-        foreach (var result in await DecideAsync(machine => machine.DecideCreateRules(rules), ControllerTimeouts.DefaultMs))
+        foreach (var result in await writer.DecideAsync(machine => machine.DecideCreateRules(rules), ControllerTimeouts.DefaultMs))
         {
             context.Note(result.Error);
             response.Results.Add(new CreateAclsResponse.AclCreationResult { ErrorCode = result.Error, ErrorMessage = result.Message });

@@ -1,30 +1,37 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Quotas;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>CreatePartitions (key 37), versions 0-3.</summary>
 /// <remarks>The count is the new total. v2 flexible. Divergences from Kafka: none known.</remarks>
-internal sealed class CreatePartitionsHandler(HandlerServices services)
-    : AdminHandler<CreatePartitionsRequest, CreatePartitionsResponse>(services)
+internal sealed class CreatePartitionsHandler(
+    IAuthorizer authorizer,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ClientQuotas quotas,
+    ILogger logger)
+    : AsyncRequestHandler<CreatePartitionsRequest, CreatePartitionsResponse>(logger)
 {
     private const short StrictQuotaFromVersion = 3;
 
     /// <inheritdoc/>
     protected override async Task<CreatePartitionsResponse> AnswerAsync(RequestContext context, CreatePartitionsRequest request)
     {
-        var isRefused = request.Topics.Where(topic => !AllowsTopic(context, AclOperation.Alter, topic.Name))
+        var isRefused = request.Topics.Where(topic => !authorizer.AllowsTopic(context, AclOperation.Alter, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
-        var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
+        var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
         ImmutableArray<NewPartitionsSpec> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(GrowthOf)];
         var results = topics.IsEmpty
             ? []
-            : await GrowAsync(
+            : await writer.GrowAsync(
                 topics.Select(static topic => topic.Topic),
                 machine => machine.DecideCreatePartitions(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Veto),
                 request.TimeoutMs,
@@ -55,7 +62,7 @@ internal sealed class CreatePartitionsHandler(HandlerServices services)
 
     private void Tell(RequestContext context, MetadataImage before, MetadataImage after, ImmutableArray<CreatePartitionsResult> grown)
     {
-        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) News.Grown(before, after, topic.Topic, TopicChangeLogger.NameOf(context));
+        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Grown(before, after, topic.Topic, TopicChangeLogger.NameOf(context));
     }
 
     private static CreatePartitionsResponse.CreatePartitionsTopicResult Row(string name, ErrorCode error, string? message) =>

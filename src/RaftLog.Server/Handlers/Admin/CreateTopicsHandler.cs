@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
@@ -15,21 +16,28 @@ namespace RaftLog.Server.Handlers.Admin;
 /// v4 broker defaults for -1 partitions and replicas (KIP-464); v5 flexible, effective configs and counts in the response; v7 topic id. Divergences
 /// from Kafka: the error for an unknown config includes a suggestion, and a topic created without its witnesses gets a warning message.
 /// </remarks>
-internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandler<CreateTopicsRequest, CreateTopicsResponse>(services)
+internal sealed class CreateTopicsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ClientQuotas quotas,
+    ILogger logger)
+    : AsyncRequestHandler<CreateTopicsRequest, CreateTopicsResponse>(logger)
 {
     private const short StrictQuotaFromVersion = 6;
 
     /// <inheritdoc/>
     protected override async Task<CreateTopicsResponse> AnswerAsync(RequestContext context, CreateTopicsRequest request)
     {
-        var mayCreateAny = AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther);
-        var isRefused = request.Topics.Where(topic => !mayCreateAny && !AllowsTopic(context, AclOperation.Create, topic.Name))
+        var mayCreateAny = authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther);
+        var isRefused = request.Topics.Where(topic => !mayCreateAny && !authorizer.AllowsTopic(context, AclOperation.Create, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
-        var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
+        var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
         ImmutableArray<NewTopic> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(NewTopicOf)];
         var results = topics.IsEmpty
             ? []
-            : await GrowAsync(
+            : await writer.GrowAsync(
                 topics.Select(static topic => topic.Name),
                 machine => machine.DecideCreateTopics(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Veto),
                 request.TimeoutMs,
@@ -40,7 +48,7 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
         {
             var row = byName.TryGetValue(name, out var result)
-                ? RowOf(result, AllowsTopic(context, AclOperation.DescribeConfigs, name, OnDenial.LeaveOut))
+                ? RowOf(result, authorizer.AllowsTopic(context, AclOperation.DescribeConfigs, name, OnDenial.LeaveOut))
                 : Failed(name, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.CreationNotAuthorized);
             context.Note(row.ErrorCode);
             response.Topics.Add(row);
@@ -60,7 +68,7 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
 
     private void Tell(RequestContext context, MetadataImage image, ImmutableArray<CreateTopicResult> created)
     {
-        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) News.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
+        foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
     }
 
     private static CreateTopicsResponse.CreatableTopicResult Failed(string name, ErrorCode error, string? message) =>
@@ -94,7 +102,7 @@ internal sealed class CreateTopicsHandler(HandlerServices services) : AdminHandl
     private NewTopic NewTopicOf(CreateTopicsRequest.CreatableTopic topic) => new()
     {
         Name = topic.Name,
-        Id = Services.Cluster.NewTopicId(),
+        Id = cluster.NewTopicId(),
         Partitions = topic.NumPartitions,
         ReplicationFactor = topic.ReplicationFactor,
         Assignments = [.. topic.Assignments.Select(static row => new ReplicaAssignment(row.PartitionIndex, [.. row.BrokerIds]))],

@@ -1,22 +1,25 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DeleteAcls (key 31), versions 1-3.</summary>
 /// <remarks>v1 patterns; v2 flexible; v3 the User resource type. Divergences from Kafka: none.</remarks>
-internal sealed class DeleteAclsHandler(HandlerServices services) : AclChangeHandler<DeleteAclsRequest, DeleteAclsResponse>(services)
+internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AclChangeHandler<DeleteAclsRequest, DeleteAclsResponse>(authorizer, logger)
 {
     /// <inheritdoc/>
     protected override async Task<DeleteAclsResponse> ChangeAsync(RequestContext context, DeleteAclsRequest request)
     {
         ImmutableArray<StandardAclFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
         var response = new DeleteAclsResponse();
-        foreach (var result in await DecideAsync(machine => machine.DecideDeleteRules(filters), ControllerTimeouts.DefaultMs))
+        foreach (var result in await writer.DecideAsync(machine => machine.DecideDeleteRules(filters), ControllerTimeouts.DefaultMs))
         {
             context.Note(result.Error);
             response.FilterResults.Add(new DeleteAclsResponse.DeleteAclsFilterResult

@@ -1,10 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -14,7 +17,14 @@ namespace RaftLog.Server.Handlers.Admin;
 /// with <c>cleanup.policy=compact</c>. v2 flexible. Divergence from Kafka: a compacted topic accepts a trim that loses only corrupt offsets
 /// (<see cref="CorruptPrefixCheck"/>).
 /// </remarks>
-internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHandler<DeleteRecordsRequest, DeleteRecordsResponse>(services)
+internal sealed class DeleteRecordsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IPartitionLookup partitions,
+    IBlockingThreads blocking,
+    TimeProvider time,
+    ILogger logger)
+    : AsyncRequestHandler<DeleteRecordsRequest, DeleteRecordsResponse>(logger)
 {
     private const long NoLowWatermark = -1;
 
@@ -71,16 +81,16 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
         {
             // Records that arrive during the check must stay, so -1 is resolved first.
             if (asked.Offset == -1) before = partition!.Status.HighWatermark; // not null without an error
-            var started = Services.Time.GetTimestamp();
-            using var deadline = new CancellationTokenSource(timeout, Services.Time);
-            error = await new CorruptPrefixCheck(partition!, before, Services.Blocking).RunAsync(deadline.Token); // not null, as above
+            var started = time.GetTimestamp();
+            using var deadline = new CancellationTokenSource(timeout, time);
+            error = await new CorruptPrefixCheck(partition!, before, blocking).RunAsync(deadline.Token); // not null, as above
             if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
-            timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - Services.Time.GetElapsedTime(started)).Ticks));
+            timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - time.GetElapsedTime(started)).Ticks));
         }
 
         try
         {
-            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, Services.Time); // not null without an error
+            var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time); // not null without an error
             error = ErrorOf(outcome.Status);
             return Row(asked.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
         }
@@ -93,12 +103,12 @@ internal sealed class DeleteRecordsHandler(HandlerServices services) : AdminHand
     private ErrorCode Find(RequestContext context, string name, int index, out Partition? partition, out bool isCompactOnly)
     {
         (partition, isCompactOnly) = (null, false);
-        if (!AllowsTopic(context, AclOperation.Delete, name)) return ErrorCode.TopicAuthorizationFailed;
-        var image = Services.Cluster.Image;
+        if (!authorizer.AllowsTopic(context, AclOperation.Delete, name)) return ErrorCode.TopicAuthorizationFailed;
+        var image = cluster.Image;
         if (!image.TryGetTopic(name, out var topic) || (uint)index >= (uint)topic.Partitions.Length) return ErrorCode.UnknownTopicOrPartition;
         if (topic.IsInternal) return ErrorCode.InvalidTopicException;
-        isCompactOnly = Services.Cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact;
-        if (!Services.Partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
+        isCompactOnly = cluster.Configs.TopicSettings(image, topic).CleanupPolicy == CleanupPolicy.Compact;
+        if (!partitions.TryGet(topic.GroupOf(index), out partition)) return ErrorCode.NotLeaderOrFollower;
         return Leadership.CheckLeader(partition.Status);
     }
 

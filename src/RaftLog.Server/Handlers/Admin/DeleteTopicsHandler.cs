@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
@@ -13,7 +14,14 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DeleteTopics (key 20), versions 1-6.</summary>
 /// <remarks>v4 flexible; v5 error messages; v6 by name or id. Internal topics cannot be deleted. Divergences from Kafka: none known.</remarks>
-internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandler<DeleteTopicsRequest, DeleteTopicsResponse>(services)
+internal sealed class DeleteTopicsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ClientQuotas quotas,
+    ILogger logger)
+    : AsyncRequestHandler<DeleteTopicsRequest, DeleteTopicsResponse>(logger)
 {
     private const short StrictQuotaFromVersion = 5;
     private const short IdsFromVersion = 6;
@@ -21,11 +29,11 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
     /// <inheritdoc/>
     protected override async Task<DeleteTopicsResponse> AnswerAsync(RequestContext context, DeleteTopicsRequest request)
     {
-        var image = Services.Cluster.Image;
+        var image = cluster.Image;
         var asked = Asked(request, context.Version);
         var refusals = new Dictionary<TopicToDelete, DeletableTopicResult>();
-        var quota = new MutationQuota(Services.Quotas, context, StrictQuotaFromVersion);
-        var mayDeleteAny = AllowsCluster(context, AclOperation.Delete, OnDenial.AskForOther);
+        var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
+        var mayDeleteAny = authorizer.AllowsCluster(context, AclOperation.Delete, OnDenial.AskForOther);
         foreach (var topic in asked.Distinct())
         {
             if (!mayDeleteAny && RefusalOf(context, image, topic) is { } refusal) refusals[topic] = refusal;
@@ -34,13 +42,13 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
         ImmutableArray<TopicToDelete> allowed = [.. asked.Where(topic => !refusals.ContainsKey(topic))];
         var results = allowed.IsEmpty
             ? []
-            : await DecideAsync(machine => machine.DecideDeleteTopics(allowed, Veto), request.TimeoutMs, (before, _, deleted) => Tell(context, before, deleted));
+            : await writer.DecideAsync(machine => machine.DecideDeleteTopics(allowed, Veto), request.TimeoutMs, (before, _, deleted) => Tell(context, before, deleted));
         var response = Build(context, asked, refusals, results);
         response.ThrottleTimeMs = quota.ThrottleTimeMs;
         return response;
 
         // Authorize again at decision time: a topic that did not exist during the first check may have been created since.
-        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || AllowsTopic(context, AclOperation.Delete, name, OnDenial.LeaveOut)
+        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || authorizer.AllowsTopic(context, AclOperation.Delete, name, OnDenial.LeaveOut)
             ? quota.Veto(name, partitions)
             : (ErrorCode.UnknownTopicOrPartition, KafkaErrorMessages.Of(ErrorCode.UnknownTopicOrPartition));
     }
@@ -57,7 +65,7 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
 
     private void Tell(RequestContext context, MetadataImage before, ImmutableArray<DeleteTopicResult> deleted)
     {
-        foreach (var topic in deleted.Where(static topic => topic.Error == ErrorCode.None)) News.Deleted(before, topic.Id, TopicChangeLogger.NameOf(context));
+        foreach (var topic in deleted.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Deleted(before, topic.Id, TopicChangeLogger.NameOf(context));
     }
 
     private static List<TopicToDelete> Asked(DeleteTopicsRequest request, short version) => version >= IdsFromVersion
@@ -72,9 +80,9 @@ internal sealed class DeleteTopicsHandler(HandlerServices services) : AdminHandl
     {
         var isThere = asked.Name is null ? image.TryGetTopic(asked.Id, out var topic) : image.TryGetTopic(asked.Name, out topic);
         if ((asked.Name ?? topic?.Name) is not { } name) return null;
-        var maySee = AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut);
+        var maySee = authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut);
         if (!isThere && maySee) return null; // the client may learn that the topic does not exist
-        if (AllowsTopic(context, AclOperation.Delete, name) && (maySee || asked.Name is null)) return null;
+        if (authorizer.AllowsTopic(context, AclOperation.Delete, name) && (maySee || asked.Name is null)) return null;
         var shown = asked.Name is not null || maySee ? name : null;
         return Row(shown, asked.Id, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
     }

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,7 +11,8 @@ namespace RaftLog.Server.Handlers.Admin;
 /// v1 patterns; v2 flexible; v3 the User resource type. Without an authorizer it returns SECURITY_DISABLED (KP-85), which makes UIs hide their ACL
 /// page. A filter with an unknown enum value matches nothing, whereas DeleteAcls rejects it. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class DescribeAclsHandler(HandlerServices services) : SyncRequestHandler<DescribeAclsRequest, DescribeAclsResponse>
+internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
+    : SyncRequestHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
     /// <summary>Kafka's exact message for this API. CreateAcls and DeleteAcls use a shorter one.</summary>
     private const string NoAuthorizer = "No Authorizer is configured on the broker";
@@ -18,11 +20,11 @@ internal sealed class DescribeAclsHandler(HandlerServices services) : SyncReques
     /// <inheritdoc/>
     protected override DescribeAclsResponse Answer(RequestContext context, DescribeAclsRequest request)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName))
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!services.Authorizer.HasRules) return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
+        if (!authorizer.HasRules) return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
         var filter = AccessRuleMapping.FilterOf(request);
-        var resources = services.Cluster.Image.AccessRules.Where(filter.Includes).GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
+        var resources = cluster.Image.AccessRules.Where(filter.Includes).GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
         return new DescribeAclsResponse
         {
             Resources = [.. resources.Select(static rules => new DescribeAclsResponse.DescribeAclsResource

@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,15 +11,16 @@ namespace RaftLog.Server.Handlers.Admin;
 /// <remarks>
 /// Returns the configured quotas, not a client's effective quota. A strict filter without components matches nothing. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class DescribeClientQuotasHandler(HandlerServices services) : SyncRequestHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
+internal sealed class DescribeClientQuotasHandler(IAuthorizer authorizer, IClusterMetadata cluster)
+    : SyncRequestHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
     /// <inheritdoc/>
     protected override DescribeClientQuotasResponse Answer(RequestContext context, DescribeClientQuotasRequest request)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.DescribeConfigs, AclResource.Cluster, IAuthorizer.ClusterName))
+        if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (QuotaFilter.Read(request, out var refusal) is not { } filter) return Refuse(context, refusal.Error, refusal.Text);
-        var quotas = services.Cluster.Image.Quotas.Where(row => filter.Matches(row.Key));
+        var quotas = cluster.Image.Quotas.Where(row => filter.Matches(row.Key));
         return new DescribeClientQuotasResponse { Entries = [.. quotas.Select(static row => RowOf(row.Key, row.Value))] };
     }
 

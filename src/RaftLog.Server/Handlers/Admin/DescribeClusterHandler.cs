@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -7,7 +8,7 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeCluster (key 60), versions 0-2.</summary>
 /// <remarks>v1 endpoint type; v2 fenced brokers. Only brokers are described: there are no separate controllers. Divergences from Kafka: none.</remarks>
-internal sealed class DescribeClusterHandler(HandlerServices services)
+internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>
 {
     private const sbyte Brokers = 1;
@@ -22,13 +23,13 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
             return Failed(context, ErrorCode.MismatchedEndpointType, WrongEndpoint);
         if (request.EndpointType != Brokers)
             return Failed(context, ErrorCode.UnsupportedEndpointType, $"Unsupported endpoint type {request.EndpointType}");
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var response = new DescribeClusterResponse
         {
-            ClusterId = services.Cluster.ClusterId,
+            ClusterId = cluster.ClusterId,
             EndpointType = Brokers,
             ClusterAuthorizedOperations = OperationsOf(context, request),
-            ControllerId = ReachableBrokers.ControllerOn(services, image, context.Client.Listener),
+            ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
         };
         foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, request.IncludeFencedBrokers))
         {
@@ -59,8 +60,8 @@ internal sealed class DescribeClusterHandler(HandlerServices services)
     private int OperationsOf(RequestContext context, DescribeClusterRequest request)
     {
         if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotAsked;
-        return services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName)
-            ? AuthorizedOperations.OnCluster(services.Authorizer, context)
+        return authorizer.AllowsCluster(context, AclOperation.Describe)
+            ? AuthorizedOperations.OnCluster(authorizer, context)
             : 0;
     }
 }

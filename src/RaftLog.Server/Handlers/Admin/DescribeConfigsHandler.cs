@@ -1,7 +1,9 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -10,20 +12,20 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Returns every config with its default and source, plus synonyms (v1) and documentation (v3) on request; v4 flexible. Divergences from Kafka:
 /// broker loggers, client metrics and groups have no configs.
 /// </remarks>
-internal sealed class DescribeConfigsHandler(HandlerServices services)
+internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
-    private readonly ConfigDescriber _describer = new(services.Cluster.Configs);
+    private readonly ConfigDescriber _describer = new(cluster.Configs);
 
     /// <inheritdoc/>
     protected override DescribeConfigsResponse Answer(RequestContext context, DescribeConfigsRequest request)
     {
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var response = new DescribeConfigsResponse();
         foreach (var asked in request.Resources)
         {
             var resource = ResourceOf(asked);
-            var refusal = ConfigAccess.Check(services.Authorizer, context, resource, AclOperation.DescribeConfigs);
+            var refusal = ConfigAccess.Check(authorizer, context, resource, AclOperation.DescribeConfigs);
             var row = refusal == ErrorCode.None
                 ? RowOf(_describer.Describe(image, resource, asked.ConfigurationKeys, request.IncludeSynonyms, request.IncludeDocumentation))
                 : Failed(asked, refusal);

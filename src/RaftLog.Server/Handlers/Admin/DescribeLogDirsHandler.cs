@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -8,23 +9,23 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeLogDirs (key 35), versions 1-4.</summary>
 /// <remarks>One directory per broker. v2 flexible; v3 top-level error; v4 total and usable bytes. Divergences from Kafka: none.</remarks>
-internal sealed class DescribeLogDirsHandler(HandlerServices services)
+internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirectories logDirectories)
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
     /// <inheritdoc/>
     protected override DescribeLogDirsResponse Answer(RequestContext context, DescribeLogDirsRequest request)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName))
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        var (totalBytes, usableBytes) = services.LogDirectories.Space;
+        var (totalBytes, usableBytes) = logDirectories.Space;
         var directory = new DescribeLogDirsResponse.DescribeLogDirsResult
         {
-            LogDir = services.LogDirectories.Path,
+            LogDir = logDirectories.Path,
             TotalBytes = totalBytes,
             UsableBytes = usableBytes,
         };
         var wanted = request.Topics?.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition))).ToHashSet();
-        var replicas = services.LogDirectories.Partitions
+        var replicas = logDirectories.Partitions
             .Where(replica => wanted is null || wanted.Contains((replica.Name.Topic, replica.Name.Partition)))
             .OrderBy(static replica => replica.Name.Topic, StringComparer.Ordinal)
             .ThenBy(static replica => replica.Name.Partition);

@@ -1,10 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Raft;
 using RaftLog.Replication;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -14,15 +17,20 @@ namespace RaftLog.Server.Handlers.Admin;
 /// fetch is the current time if the member responded within an election timeout, and the last catch-up is the current time if it is in sync;
 /// otherwise they are -1. v2 directory ids, error messages and endpoints. Divergences from Kafka: the endpoints are client listeners.
 /// </remarks>
-internal sealed class DescribeQuorumHandler(HandlerServices services)
-    : AdminHandler<DescribeQuorumRequest, DescribeQuorumResponse>(services)
+internal sealed class DescribeQuorumHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    IMetadataQuorum quorum,
+    TimeProvider calendar,
+    ILogger logger)
+    : AsyncRequestHandler<DescribeQuorumRequest, DescribeQuorumResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<DescribeQuorumResponse> AnswerAsync(RequestContext context, DescribeQuorumRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        var members = await Services.Quorum.DescribeMembersAsync();
-        var status = Services.Quorum.Status;
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        var members = await quorum.DescribeMembersAsync();
+        var status = quorum.Status;
         var response = new DescribeQuorumResponse();
         foreach (var topic in request.Topics)
         {
@@ -53,7 +61,7 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
         RequestContext context, StateMachineReplicaStatus status, IReadOnlyList<PeerProgress> members, string topic, int partition)
     {
         if (topic != TopicNames.ClusterMetadata || partition != 0) return Failed(context, partition, ErrorCode.UnknownTopicOrPartition);
-        if (members.Count == 0 || status.Leader != Services.Cluster.SelfId) return Failed(context, partition, ErrorCode.NotLeaderOrFollower);
+        if (members.Count == 0 || status.Leader != cluster.SelfId) return Failed(context, partition, ErrorCode.NotLeaderOrFollower);
         var row = new DescribeQuorumResponse.PartitionData
         {
             PartitionIndex = partition,
@@ -67,8 +75,8 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
 
     private DescribeQuorumResponse.ReplicaState RowOf(PeerProgress member, LogIndex lastIndex)
     {
-        var isSelf = member.Member.Node == Services.Cluster.SelfId;
-        var nowMs = Services.NowMs;
+        var isSelf = member.Member.Node == cluster.SelfId;
+        var nowMs = calendar.GetUtcNow().ToUnixTimeMilliseconds();
         return new DescribeQuorumResponse.ReplicaState
         {
             ReplicaId = member.Member.Node.Value,
@@ -81,7 +89,7 @@ internal sealed class DescribeQuorumHandler(HandlerServices services)
 
     private void AddNodes(DescribeQuorumResponse response, RaftConfiguration configuration)
     {
-        var brokers = Services.Cluster.Image.Brokers;
+        var brokers = cluster.Image.Brokers;
         // During a joint phase both the incoming and the outgoing voters count.
         foreach (var voter in configuration.Voters.Union(configuration.OutgoingVoters))
         {

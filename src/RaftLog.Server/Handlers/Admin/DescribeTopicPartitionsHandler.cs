@@ -1,7 +1,9 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -12,8 +14,12 @@ namespace RaftLog.Server.Handlers.Admin;
 /// KIP-966: returns pages of topics in name order; an empty list means all topics. Eligible leader replicas are always empty, because Raft elects the
 /// leader from the voters. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
-    : DeferredResponseHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(services.Logger)
+internal sealed class DescribeTopicPartitionsHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    Leadership leadership,
+    ILogger logger)
+    : DeferredResponseHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(logger)
 {
     /// <summary>Kafka's <c>max.request.partition.size.limit</c>.</summary>
     private const int PartitionsPerResponseMax = 2000;
@@ -24,7 +30,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
 
     private DescribeTopicPartitionsResponse Answer(RequestContext context, DescribeTopicPartitionsRequest request)
     {
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var names = NamesFrom(request, image).ToList();
         if (!IsValid(request, names)) return Refuse(context, request, ErrorCode.InvalidRequest);
         var response = new DescribeTopicPartitionsResponse();
@@ -80,7 +86,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     }
 
     private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal) =>
-        services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic, onRefusal);
+        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onRefusal);
 
     /// <summary>Adds a topic's partitions starting at <paramref name="first"/>, and sets the next cursor if they do not all fit.</summary>
     /// <returns>The number of partitions added, at most <paramref name="room"/>.</returns>
@@ -99,7 +105,7 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
             Name = name,
             TopicId = topic.Id,
             IsInternal = topic.IsInternal,
-            TopicAuthorizedOperations = AuthorizedOperations.OnTopic(services.Authorizer, context, name),
+            TopicAuthorizedOperations = AuthorizedOperations.OnTopic(authorizer, context, name),
         };
         first = Math.Min(first, topic.Partitions.Length);
         var end = Math.Min(topic.Partitions.Length, first + room);
@@ -113,8 +119,8 @@ internal sealed class DescribeTopicPartitionsHandler(HandlerServices services)
     private DescribeTopicPartitionsResponse.Partition Describe(
         RequestContext context, MetadataImage image, TopicImage topic, PartitionImage partition)
     {
-        var view = PartitionView.Of(services, image, topic, partition, context.Client.Listener, short.MaxValue);
-        if (Leadership.IsOutOfReach(services, image, topic, partition)) view = view with { Error = ErrorCode.LeaderNotAvailable, LeaderId = NodeId.None.Value };
+        var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, short.MaxValue);
+        if (leadership.IsOutOfReach(image, topic, partition)) view = view with { Error = ErrorCode.LeaderNotAvailable, LeaderId = NodeId.None.Value };
         return new DescribeTopicPartitionsResponse.Partition
         {
             ErrorCode = view.Error,

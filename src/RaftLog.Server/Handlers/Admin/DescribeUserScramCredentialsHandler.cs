@@ -1,6 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using Row = RaftLog.Protocol.Messages.DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult;
@@ -9,17 +10,17 @@ namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>DescribeUserScramCredentials (key 50), version 0.</summary>
 /// <remarks>Returns mechanisms and iteration counts, never salts or keys. Divergences from Kafka: none.</remarks>
-internal sealed class DescribeUserScramCredentialsHandler(HandlerServices services)
+internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
     /// <inheritdoc/>
     protected override DescribeUserScramCredentialsResponse Answer(RequestContext context, DescribeUserScramCredentialsRequest request)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName))
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
         // A null or empty list means all users.
-        var users = services.Cluster.Image.Users;
+        var users = cluster.Image.Users;
         var rows = request.Users is { Count: > 0 } asked
             ? asked.GroupBy(static user => user.Name, StringComparer.Ordinal).Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))
             : users.Values.Select(static user => Describe(user.Name, isRepeated: false, user));

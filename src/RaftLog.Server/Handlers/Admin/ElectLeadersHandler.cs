@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -14,20 +17,28 @@ namespace RaftLog.Server.Handlers.Admin;
 /// recovers a partition from the best surviving log (ADR 0013). v1 election type; v2 flexible. Divergences from Kafka: an unclean election runs only
 /// if no majority can elect a leader.
 /// </remarks>
-internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandler<ElectLeadersRequest, ElectLeadersResponse>(services)
+internal sealed class ElectLeadersHandler(
+    IAuthorizer authorizer,
+    Leadership leadership,
+    MetadataWriter writer,
+    ILeadershipTransfers leadershipTransfers,
+    UncleanElections uncleanElections,
+    TimeProvider time,
+    ILogger logger)
+    : AsyncRequestHandler<ElectLeadersRequest, ElectLeadersResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<ElectLeadersResponse> AnswerAsync(RequestContext context, ElectLeadersRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var type = (ElectionType)request.ElectionType;
         if (!Enum.IsDefined(type)) return Refuse(context, request, ErrorCode.InvalidRequest);
         ImmutableArray<(string Topic, int Partition)>? asked = request.TopicPartitions is { } topics
             ? [.. topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition)))]
             : null;
         var results = type == ElectionType.Unclean
-            ? await Services.UncleanElections.ElectAsync(asked, ControllerTimeouts.Of(request.TimeoutMs))
-            : await DecideAsync(machine => machine.DecideElectLeaders(asked, group => LeaderOf(machine.Image, group)), request.TimeoutMs);
+            ? await uncleanElections.ElectAsync(asked, ControllerTimeouts.Of(request.TimeoutMs))
+            : await writer.DecideAsync(machine => machine.DecideElectLeaders(asked, group => LeaderOf(machine.Image, group)), request.TimeoutMs);
         var outcomes = await TransferAsync(results, ControllerTimeouts.Of(request.TimeoutMs));
 
         var response = new ElectLeadersResponse();
@@ -72,7 +83,7 @@ internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandl
 
     private (NodeId Leader, Term Epoch) LeaderOf(MetadataImage image, RaftGroupId group)
     {
-        var known = Leadership.Of(Services, image, group);
+        var known = leadership.Of(image, group);
         return (known.Leader, known.Epoch);
     }
 
@@ -81,6 +92,6 @@ internal sealed class ElectLeadersHandler(HandlerServices services) : AdminHandl
         var transfers = results.Where(static result => result.Transfer is not null).Select(static result => result.Transfer!)
             .DistinctBy(static transfer => transfer.Group).ToList();
         if (transfers.Count == 0) return ImmutableDictionary<RaftGroupId, ErrorCode>.Empty;
-        return await Services.Transfers.TransferAsync(transfers, CancellationToken.None).WaitAsync(patience, Services.Time);
+        return await leadershipTransfers.TransferAsync(transfers, CancellationToken.None).WaitAsync(patience, time);
     }
 }

@@ -1,14 +1,21 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>IncrementalAlterConfigs (key 44), versions 0-1.</summary>
 /// <remarks>Sets, removes, appends to or subtracts from single configs (KIP-339). v1 flexible. Divergences from Kafka: none known.</remarks>
-internal sealed class IncrementalAlterConfigsHandler(HandlerServices services)
-    : ConfigChangeHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResourceAlterations>(services)
+internal sealed class IncrementalAlterConfigsHandler(
+    IAuthorizer authorizer,
+    MetadataWriter writer,
+    TopicChangeLogger topicLog,
+    ILogger logger)
+    : ConfigChangeHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ResourceAlterations>(authorizer, writer, topicLog, logger)
 {
     /// <inheritdoc/>
     protected override IEnumerable<(ConfigResource Resource, ResourceAlterations Change)> ChangesOf(IncrementalAlterConfigsRequest request) =>

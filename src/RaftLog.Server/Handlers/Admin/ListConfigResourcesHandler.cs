@@ -2,6 +2,7 @@ using System.Globalization;
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -12,7 +13,7 @@ namespace RaftLog.Server.Handlers.Admin;
 /// v0 lists client metrics subscriptions, which is always empty. v1 lists the requested resource types (KIP-1142), or all types if none is given.
 /// Divergences from Kafka: none.
 /// </remarks>
-internal sealed class ListConfigResourcesHandler(HandlerServices services)
+internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, IClusterMetadata cluster)
     : SyncRequestHandler<ListConfigResourcesRequest, ListConfigResourcesResponse>
 {
     private static readonly ConfigResourceType[] Supported =
@@ -24,11 +25,11 @@ internal sealed class ListConfigResourcesHandler(HandlerServices services)
     /// <inheritdoc/>
     protected override ListConfigResourcesResponse Answer(RequestContext context, ListConfigResourcesRequest request)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.DescribeConfigs, AclResource.Cluster, IAuthorizer.ClusterName))
+        if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
             return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var types = TypesOf(context, request);
         if (!types.TrueForAll(static type => Supported.Contains(type))) return Refuse(context, request, ErrorCode.UnsupportedVersion);
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var response = new ListConfigResourcesResponse();
         foreach (var type in types)
         {

@@ -1,7 +1,9 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -10,15 +12,15 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Lists ongoing reassignments for all topics or the named topics. Unknown partitions and those without a reassignment are omitted. Divergences from
 /// Kafka: a cancelled reassignment stays listed while it is rolled back.
 /// </remarks>
-internal sealed class ListPartitionReassignmentsHandler(HandlerServices services)
-    : AdminHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(services)
+internal sealed class ListPartitionReassignmentsHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<ListPartitionReassignmentsResponse> AnswerAsync(
         RequestContext context, ListPartitionReassignmentsRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        var image = await DecideAsync(static machine => new Decision<MetadataImage>([], machine.Image), request.TimeoutMs);
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        var image = await writer.DecideAsync(static machine => new Decision<MetadataImage>([], machine.Image), request.TimeoutMs);
         var response = new ListPartitionReassignmentsResponse();
         foreach (var (topic, partitions) in Asked(request, image))
         {

@@ -3,12 +3,12 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Handlers.Admin;
 
 /// <summary>Logic shared by AddRaftVoter and RemoveRaftVoter.</summary>
-/// <param name="services">The shared handler dependencies.</param>
-internal sealed class MetadataVoters(HandlerServices services)
+internal sealed class MetadataVoters(IClusterMetadata cluster, IMetadataQuorum quorum, TimeProvider time)
 {
     /// <summary>The polling interval during a voter change. The change takes only seconds, and raises no event.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
@@ -48,7 +48,7 @@ internal sealed class MetadataVoters(HandlerServices services)
         if (voters.Count == 1) return Refuse(ErrorCode.InvalidRequest, $"Cannot remove voter {node} because it is the only voter.");
 
         // The controller would not carry out such a change. Rejecting it tells the operator why.
-        var current = services.Quorum.Status.Configuration;
+        var current = quorum.Status.Configuration;
         var change = new RaftConfigurationChange { Remove = [node] };
         if (change.TargetFrom(current) is { } target && !change.KeepsQuorum(current, IsLive))
         {
@@ -65,13 +65,13 @@ internal sealed class MetadataVoters(HandlerServices services)
     }
 
     /// <summary>Returns an error message if the request names a different cluster, otherwise null.</summary>
-    internal string? CheckCluster(string? clusterId) => clusterId is null || clusterId == services.Cluster.ClusterId
+    internal string? CheckCluster(string? clusterId) => clusterId is null || clusterId == cluster.ClusterId
         ? null
-        : $"The request is for cluster {clusterId}; this is {services.Cluster.ClusterId}.";
+        : $"The request is for cluster {clusterId}; this is {cluster.ClusterId}.";
 
     /// <summary>True when the current Raft configuration includes this voter.</summary>
     internal bool Votes(NodeId node, Guid directoryId) =>
-        services.Quorum.Status.Configuration.Voters.Contains(new Member(node, directoryId));
+        quorum.Status.Configuration.Voters.Contains(new Member(node, directoryId));
 
     /// <summary>True if the change is decided, either now or by an earlier attempt whose response was lost.</summary>
     /// <param name="result">The decision's result.</param>
@@ -83,11 +83,11 @@ internal sealed class MetadataVoters(HandlerServices services)
     /// <exception cref="TimeoutException">The timeout expired; the change may still complete.</exception>
     internal async Task WaitUntilAsync(NodeId node, bool votes, TimeSpan patience)
     {
-        var begun = services.Time.GetTimestamp();
-        while (IsVoter(services.Quorum.Status.Configuration, node) != votes)
+        var begun = time.GetTimestamp();
+        while (IsVoter(quorum.Status.Configuration, node) != votes)
         {
-            if (services.Time.GetElapsedTime(begun) >= patience) throw new TimeoutException();
-            await Task.Delay(LookInterval, services.Time);
+            if (time.GetElapsedTime(begun) >= patience) throw new TimeoutException();
+            await Task.Delay(LookInterval, time);
         }
     }
 
@@ -99,12 +99,12 @@ internal sealed class MetadataVoters(HandlerServices services)
 
     /// <summary>Returns the desired voters, or the current voters if none have been set.</summary>
     private ImmutableSortedSet<int> Wanted(MetadataImage image) => image.MetadataVoters.IsEmpty
-        ? [.. services.Quorum.Status.Configuration.Voters.Select(static voter => voter.Node.Value)]
+        ? [.. quorum.Status.Configuration.Voters.Select(static voter => voter.Node.Value)]
         : image.MetadataVoters;
 
     private Guid? DirectoryOf(MetadataImage image, NodeId node)
     {
-        foreach (var voter in services.Quorum.Status.Configuration.Voters)
+        foreach (var voter in quorum.Status.Configuration.Voters)
         {
             if (voter.Node == node) return voter.ReplicaUuid;
         }

@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -11,15 +13,15 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Unregisters a permanently removed broker. As in Kafka, this does not reassign its replicas. The operator should reassign them first; any that
 /// remain are offline until reassigned. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class UnregisterBrokerHandler(HandlerServices services)
-    : AdminHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>(services)
+internal sealed class UnregisterBrokerHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<UnregisterBrokerResponse> AnswerAsync(RequestContext context, UnregisterBrokerRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (request.BrokerId < 0) return Refuse(context, request, ErrorCode.BrokerIdNotRegistered);
-        var result = await DecideAsync(machine => machine.DecideUnregisterBroker(new NodeId(request.BrokerId)), ControllerTimeouts.DefaultMs);
+        var result = await writer.DecideAsync(machine => machine.DecideUnregisterBroker(new NodeId(request.BrokerId)), ControllerTimeouts.DefaultMs);
         context.Note(result.Error);
         return new UnregisterBrokerResponse { ErrorCode = result.Error, ErrorMessage = result.Message };
     }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.Admin;
 
@@ -11,7 +13,8 @@ namespace RaftLog.Server.Handlers.Admin;
 /// Updates are atomic and fail with a single top-level error, as in Kafka 4. On success, v0 and v1 list the features. v1 upgrade type and
 /// validate-only. Divergences from Kafka: no feature changes stored data, so a downgrade is accepted with any upgrade type.
 /// </remarks>
-internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(services)
+internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWriter writer, ILogger logger)
+    : AsyncRequestHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>(logger)
 {
     private const sbyte UpgradeTypeMin = 1;
     private const sbyte UpgradeTypeMax = 3;
@@ -20,14 +23,14 @@ internal sealed class UpdateFeaturesHandler(HandlerServices services) : AdminHan
     /// <inheritdoc/>
     protected override async Task<UpdateFeaturesResponse> AnswerAsync(RequestContext context, UpdateFeaturesRequest request)
     {
-        if (!AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (request.FeatureUpdates.DistinctBy(static update => update.Feature).Count() != request.FeatureUpdates.Count)
             return Failed(context, ErrorCode.InvalidRequest, "Each feature must appear at most once.");
         if (UnknownUpgradeTypeIn(context, request) is { } unknown) return FailedBy(context, ErrorCode.InvalidUpdateVersion, unknown);
 
         ImmutableArray<FeatureUpdate> updates =
             [.. request.FeatureUpdates.Select(static update => new FeatureUpdate(update.Feature, update.MaxVersionLevel))];
-        var results = await DecideAsync(machine => machine.DecideUpdateFeatures(updates, request.ValidateOnly), request.TimeoutMs);
+        var results = await writer.DecideAsync(machine => machine.DecideUpdateFeatures(updates, request.ValidateOnly), request.TimeoutMs);
         foreach (var result in results)
         {
             if (result.Error != ErrorCode.None) return FailedBy(context, result.Error, result.Message);

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,17 +11,18 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// Describes groups that use the consumer protocol (KIP-848). Other groups get an error, and clients fall back to DescribeGroups. v1 each member's
 /// protocol (KIP-1099). Divergences from Kafka: none.
 /// </remarks>
-internal sealed class ConsumerGroupDescribeHandler(HandlerServices services) : RequestHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
+internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : RequestHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ConsumerGroupDescribeRequest request)
     {
         var groups = request.GroupIds;
-        var all = new GroupFanOut<ConsumerGroupDescribeResponse.DescribedGroup>(services.Groups, context, groups.Count, rows => Answer(context, request, rows));
+        var all = new GroupFanOut<ConsumerGroupDescribeResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Answer(context, request, rows));
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
-            if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, groupId))
+            if (authorizer.AllowsGroup(context, AclOperation.Describe, groupId))
                 all.Ask(i, groupId, (machine, caller) => machine.DecideConsumerDescribe(caller, groupId), error => Failed(groupId, error));
             else all.Know(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }
@@ -42,7 +44,7 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services) : R
             context.Note(row.ErrorCode);
             if (row.ErrorCode == ErrorCode.None && !SeesAllTopicsOf(context, row)) HideTopics(row);
             if (request.IncludeAuthorizedOperations && row.ErrorCode == ErrorCode.None)
-                row.AuthorizedOperations = AuthorizedOperations.OnGroup(services.Authorizer, context, row.GroupId);
+                row.AuthorizedOperations = AuthorizedOperations.OnGroup(authorizer, context, row.GroupId);
         }
 
         context.Respond(new ConsumerGroupDescribeResponse { Groups = [.. rows] });
@@ -61,5 +63,5 @@ internal sealed class ConsumerGroupDescribeHandler(HandlerServices services) : R
             .Concat(member.Assignment.TopicPartitions.Select(static topic => topic.TopicName))
             .Concat(member.TargetAssignment.TopicPartitions.Select(static topic => topic.TopicName)))
         .Distinct(StringComparer.Ordinal)
-        .All(topic => services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic));
+        .All(topic => authorizer.AllowsTopic(context, AclOperation.Describe, topic));
 }

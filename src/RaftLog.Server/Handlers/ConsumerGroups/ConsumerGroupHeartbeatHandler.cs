@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Requests;
@@ -15,25 +17,30 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// Handles consumer group joins, heartbeats and leaves (KIP-848). v1 regular expressions and client-generated member ids (KIP-1082). Divergences from
 /// Kafka: see docs/reference/kafka-compatibility.md, Groups.
 /// </remarks>
-internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
-    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(services)
+internal sealed class ConsumerGroupHeartbeatHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    GroupCoordinator coordinator,
+    PatternQueue patterns,
+    ILogger logger)
+    : GroupHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ConsumerGroupHeartbeatRequest request)
     {
-        if (Services.Cluster.Image.Features.GetValueOrDefault(ClusterFeatures.GroupVersion) < ClusterFeatures.GroupVersionLevel)
+        if (cluster.Image.Features.GetValueOrDefault(ClusterFeatures.GroupVersion) < ClusterFeatures.GroupVersionLevel)
         {
             Deny(context, request, ErrorCode.UnsupportedVersion);
             return;
         }
 
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;
         }
 
-        if (request.SubscribedTopicNames is { } names && names.Exists(name => !AllowsTopic(context, AclOperation.Describe, name)))
+        if (request.SubscribedTopicNames is { } names && names.Exists(name => !authorizer.AllowsTopic(context, AclOperation.Describe, name)))
         {
             Deny(context, request, ErrorCode.TopicAuthorizationFailed);
             return;
@@ -61,17 +68,17 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
     {
         try
         {
-            var allowed = lookup.Candidates.Where(name => AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut));
-            var result = await Services.Patterns.MatchAsync(lookup.Pattern, allowed);
+            var allowed = lookup.Candidates.Where(name => authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut));
+            var result = await patterns.MatchAsync(lookup.Pattern, allowed);
             if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
-                Server.ConsumerGroups.Log.StoredPatternRejected(Services.Logger, LoggedId.Of(request.GroupId), problem);
+                Server.ConsumerGroups.Log.StoredPatternRejected(logger, LoggedId.Of(request.GroupId), problem);
             if (!context.IsAnswered) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
         }
 #pragma warning disable CA1031 // This runs outside RequestDispatcher, so any exception has to become an error response here.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Requests.Log.RequestFailed(Services.Logger, context.Api, context.Version, context.Client, e);
+            Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Answer(this, context, request);
         }
     }
@@ -89,7 +96,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(HandlerServices services)
         internal void Post()
         {
             context.Pend(this);
-            handler.Services.Groups.Post(request.GroupId, this);
+            handler.Groups.Post(request.GroupId, this);
         }
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>

@@ -1,19 +1,22 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>DeleteGroups (key 42), versions 0-2.</summary>
 /// <remarks>A group with members fails with NON_EMPTY_GROUP. Divergences from Kafka: none.</remarks>
-internal sealed class DeleteGroupsHandler(HandlerServices services) : RequestHandler<DeleteGroupsRequest, DeleteGroupsResponse>
+internal sealed class DeleteGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : RequestHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, DeleteGroupsRequest request)
     {
         // A group that is named twice is deleted once.
         List<string> groups = [.. request.GroupsNames.Distinct(StringComparer.Ordinal)];
-        var all = new GroupFanOut<DeleteGroupsResponse.DeletableGroupResult>(services.Groups, context, groups.Count, rows =>
+        var all = new GroupFanOut<DeleteGroupsResponse.DeletableGroupResult>(coordinator, context, groups.Count, rows =>
         {
             foreach (var row in rows) context.Note(row.ErrorCode);
             context.Respond(new DeleteGroupsResponse { Results = [.. rows] });
@@ -21,7 +24,7 @@ internal sealed class DeleteGroupsHandler(HandlerServices services) : RequestHan
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
-            if (services.Authorizer.Allows(context, AclOperation.Delete, AclResource.Group, groupId))
+            if (authorizer.AllowsGroup(context, AclOperation.Delete, groupId))
                 all.Ask(i, groupId, (machine, caller) => machine.DecideDelete(caller, groupId), error => Failed(groupId, error));
             else all.Know(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,17 +11,18 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// v3 authorized operations; v4 static members; v5 flexible; v6 returns an error for an unknown group, which earlier versions report as Dead
 /// (KIP-1043). Divergences from Kafka: none.
 /// </remarks>
-internal sealed class DescribeGroupsHandler(HandlerServices services) : RequestHandler<DescribeGroupsRequest, DescribeGroupsResponse>
+internal sealed class DescribeGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : RequestHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, DescribeGroupsRequest request)
     {
         var groups = request.Groups;
-        var all = new GroupFanOut<DescribeGroupsResponse.DescribedGroup>(services.Groups, context, groups.Count, rows => Answer(context, request, rows));
+        var all = new GroupFanOut<DescribeGroupsResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Answer(context, request, rows));
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
-            if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, groupId))
+            if (authorizer.AllowsGroup(context, AclOperation.Describe, groupId))
                 all.Ask(i, groupId, (machine, caller) => machine.DecideDescribe(caller, groupId), error => Failed(groupId, error));
             else all.Know(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }
@@ -43,7 +45,7 @@ internal sealed class DescribeGroupsHandler(HandlerServices services) : RequestH
             var error = ErrorVersions.KnownTo(ApiKey.DescribeGroups, context.Version, row.ErrorCode);
             context.Note(error);
             if (request.IncludeAuthorizedOperations && error == ErrorCode.None)
-                row.AuthorizedOperations = AuthorizedOperations.OnGroup(services.Authorizer, context, row.GroupId);
+                row.AuthorizedOperations = AuthorizedOperations.OnGroup(authorizer, context, row.GroupId);
         }
 
         context.Respond(new DescribeGroupsResponse { Groups = [.. rows] });

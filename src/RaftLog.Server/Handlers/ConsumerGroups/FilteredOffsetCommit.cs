@@ -1,7 +1,9 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -11,7 +13,7 @@ internal sealed class FilteredOffsetCommit
     private readonly OffsetCommitRequest _request;
     private readonly List<ErrorCode> _outcomes = [];
 
-    internal FilteredOffsetCommit(HandlerServices services, RequestContext context, OffsetCommitRequest request, bool hasTopicIds)
+    internal FilteredOffsetCommit(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest request, bool hasTopicIds)
     {
         _request = request;
         Accepted = new OffsetCommitRequest
@@ -24,7 +26,7 @@ internal sealed class FilteredOffsetCommit
         };
         foreach (var topic in request.Topics)
         {
-            var error = Find(services, context, topic, hasTopicIds, out var found);
+            var error = Find(authorizer, cluster, context, topic, hasTopicIds, out var found);
             var rows = new OffsetCommitRequest.Topic { Name = found?.Name ?? topic.Name, TopicId = found?.Id ?? topic.TopicId };
             foreach (var partition in topic.Partitions)
             {
@@ -67,12 +69,12 @@ internal sealed class FilteredOffsetCommit
         return response;
     }
 
-    private static ErrorCode Find(HandlerServices services, RequestContext context, OffsetCommitRequest.Topic asked, bool byId, out TopicImage? topic)
+    private static ErrorCode Find(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest.Topic asked, bool byId, out TopicImage? topic)
     {
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var isKnown = byId ? image.TryGetTopic(asked.TopicId, out topic) : image.TryGetTopic(asked.Name, out topic);
         if (!isKnown && byId) return ErrorCode.UnknownTopicId;
-        if (!services.Authorizer.Allows(context, AclOperation.Read, AclResource.Topic, topic?.Name ?? asked.Name)) return ErrorCode.TopicAuthorizationFailed;
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? asked.Name)) return ErrorCode.TopicAuthorizationFailed;
         return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
     }
 }

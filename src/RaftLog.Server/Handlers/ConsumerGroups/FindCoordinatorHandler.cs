@@ -1,8 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Coordinators;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -12,8 +17,15 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// waits for it. v1 key types; v3 flexible; v4 multiple keys (KIP-699); v6 share groups, which are unsupported and return INVALID_REQUEST.
 /// Divergences from Kafka: none.
 /// </remarks>
-internal sealed class FindCoordinatorHandler(HandlerServices services)
-    : AdminHandler<FindCoordinatorRequest, FindCoordinatorResponse>(services)
+internal sealed class FindCoordinatorHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    Leadership leadership,
+    GroupCoordinator groups,
+    TransactionService transactions,
+    TimeProvider time,
+    ILogger logger)
+    : AsyncRequestHandler<FindCoordinatorRequest, FindCoordinatorResponse>(logger)
 {
     private const short SeveralKeysFromVersion = 4;
     private const sbyte GroupKey = 0;
@@ -29,13 +41,13 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         var keys = KeysOf(context, request);
         var refused = keys.ConvertAll(key => Check(context, request.KeyType, key));
         List<string> allowed = [.. keys.Where((_, i) => refused[i] is null)];
-        var (partitions, error) = await LocateAsync(request.KeyType == TransactionKey ? Services.Transactions.Coordinator : Services.Groups, allowed);
+        var (partitions, error) = await LocateAsync(request.KeyType == TransactionKey ? transactions.Coordinator : groups, allowed);
         var rows = new List<FindCoordinatorResponse.Coordinator>(keys.Count);
         var located = 0;
         for (var i = 0; i < keys.Count; i++)
             rows.Add(refused[i] ?? (error == ErrorCode.None ? LeaderOf(context, keys[i], partitions[located++]) : Failed(keys[i], error)));
         foreach (var row in rows) context.Note(row.ErrorCode);
-        StaleMetadata.CloseIfClientIsStuck(Services, context, rows.Select(static row => row.ErrorCode));
+        StaleMetadata.CloseIfClientIsStuck(cluster, time, context, rows.Select(static row => row.ErrorCode));
         return ResponseOf(context, rows);
     }
 
@@ -73,9 +85,9 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
     /// <summary>Validates and authorizes a key. Returns an error row, or null if the lookup may proceed.</summary>
     private FindCoordinatorResponse.Coordinator? Check(RequestContext context, sbyte keyType, string key) => keyType switch
     {
-        GroupKey when !Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, key) => Failed(key, ErrorCode.GroupAuthorizationFailed),
-        TransactionKey when !Services.Transactions.IsOffered => Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions),
-        TransactionKey when !Services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, key) =>
+        GroupKey when !authorizer.AllowsGroup(context, AclOperation.Describe, key) => Failed(key, ErrorCode.GroupAuthorizationFailed),
+        TransactionKey when !transactions.IsOffered => Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions),
+        TransactionKey when !authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, key) =>
             Failed(key, ErrorCode.TransactionalIdAuthorizationFailed),
         GroupKey or TransactionKey => null,
         _ => Failed(key, ErrorCode.InvalidRequest),
@@ -86,7 +98,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
         if (keys.Count == 0) return ([], ErrorCode.None);
         try
         {
-            return await coordinator.LocateAsync(keys).WaitAsync(CreationTimeout, Services.Time);
+            return await coordinator.LocateAsync(keys).WaitAsync(CreationTimeout, time);
         }
         catch (TimeoutException)
         {
@@ -96,7 +108,7 @@ internal sealed class FindCoordinatorHandler(HandlerServices services)
 
     private FindCoordinatorResponse.Coordinator LeaderOf(RequestContext context, string key, RaftGroupId partition)
     {
-        if (Leadership.HintAt(Services, partition, context.Client.Listener) is not { } hint) return Failed(key, ErrorCode.CoordinatorNotAvailable);
+        if (leadership.HintAt(partition, context.Client.Listener) is not { } hint) return Failed(key, ErrorCode.CoordinatorNotAvailable);
         return new FindCoordinatorResponse.Coordinator
         {
             Key = key,

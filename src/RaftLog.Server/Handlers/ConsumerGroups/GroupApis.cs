@@ -10,23 +10,29 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 internal static class GroupApis
 {
     /// <summary>One row per API of this folder.</summary>
-    internal static IEnumerable<ServedApi> Rows(HandlerServices services) =>
-    [
-        Row(ApiKey.OffsetCommit, new OffsetCommitHandler(services), OnGroup(Read), OnTopic(Read)),
-        Row(ApiKey.OffsetFetch, new OffsetFetchHandler(services), OnGroup(Describe), OnTopic(Describe)),
-        Row(ApiKey.FindCoordinator, new FindCoordinatorHandler(services), OnGroup(Describe), new AccessCheck(Describe, AclResource.TransactionalId)),
-        Row(ApiKey.JoinGroup, new JoinGroupHandler(services), OnGroup(Read)),
-        Row(ApiKey.Heartbeat, new HeartbeatHandler(services), OnGroup(Read)),
-        Row(ApiKey.LeaveGroup, new LeaveGroupHandler(services), OnGroup(Read)),
-        Row(ApiKey.SyncGroup, new SyncGroupHandler(services), OnGroup(Read)),
-        Row(ApiKey.DescribeGroups, new DescribeGroupsHandler(services), OnGroup(Describe)),
-        Row(ApiKey.ListGroups, new ListGroupsHandler(services), new AccessCheck(Describe, AclResource.Cluster), OnGroup(Describe)),
-        Row(ApiKey.TxnOffsetCommit, new TxnOffsetCommitHandler(services), new(Write, AclResource.TransactionalId), OnGroup(Read), OnTopic(Read)),
-        Row(ApiKey.DeleteGroups, new DeleteGroupsHandler(services), OnGroup(Delete)),
-        Row(ApiKey.OffsetDelete, new OffsetDeleteHandler(services), OnGroup(Delete), OnTopic(Read)),
-        Row(ApiKey.ConsumerGroupHeartbeat, new ConsumerGroupHeartbeatHandler(services), OnGroup(Read), OnTopic(Describe)),
-        Row(ApiKey.ConsumerGroupDescribe, new ConsumerGroupDescribeHandler(services), OnGroup(Describe), OnTopic(Describe)),
-    ];
+    internal static IEnumerable<ServedApi> Rows(HandlerServices services)
+    {
+        var authorizer = services.Authorizer;
+        var cluster = services.Cluster;
+        var groups = services.Groups;
+        return
+        [
+            Row(ApiKey.OffsetCommit, new OffsetCommitHandler(authorizer, cluster, groups), OnGroup(Read), OnTopic(Read)),
+            Row(ApiKey.OffsetFetch, new OffsetFetchHandler(authorizer, cluster, groups), OnGroup(Describe), OnTopic(Describe)),
+            Row(ApiKey.FindCoordinator, new FindCoordinatorHandler(authorizer, cluster, services.Leadership, groups, services.Transactions, services.Time, services.Logger), OnGroup(Describe), new AccessCheck(Describe, AclResource.TransactionalId)),
+            Row(ApiKey.JoinGroup, new JoinGroupHandler(authorizer, groups), OnGroup(Read)),
+            Row(ApiKey.Heartbeat, new HeartbeatHandler(authorizer, groups), OnGroup(Read)),
+            Row(ApiKey.LeaveGroup, new LeaveGroupHandler(authorizer, groups), OnGroup(Read)),
+            Row(ApiKey.SyncGroup, new SyncGroupHandler(authorizer, groups), OnGroup(Read)),
+            Row(ApiKey.DescribeGroups, new DescribeGroupsHandler(authorizer, groups), OnGroup(Describe)),
+            Row(ApiKey.ListGroups, new ListGroupsHandler(authorizer, groups), new AccessCheck(Describe, AclResource.Cluster), OnGroup(Describe)),
+            Row(ApiKey.TxnOffsetCommit, new TxnOffsetCommitHandler(authorizer, cluster, groups, services.Transactions), new(Write, AclResource.TransactionalId), OnGroup(Read), OnTopic(Read)),
+            Row(ApiKey.DeleteGroups, new DeleteGroupsHandler(authorizer, groups), OnGroup(Delete)),
+            Row(ApiKey.OffsetDelete, new OffsetDeleteHandler(authorizer, cluster, groups), OnGroup(Delete), OnTopic(Read)),
+            Row(ApiKey.ConsumerGroupHeartbeat, new ConsumerGroupHeartbeatHandler(authorizer, cluster, groups, services.Patterns, services.Logger), OnGroup(Read), OnTopic(Describe)),
+            Row(ApiKey.ConsumerGroupDescribe, new ConsumerGroupDescribeHandler(authorizer, groups), OnGroup(Describe), OnTopic(Describe)),
+        ];
+    }
 
     private static AccessCheck OnGroup(AclOperation operation) => new(operation, AclResource.Group);
 

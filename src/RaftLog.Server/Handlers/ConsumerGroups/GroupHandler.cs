@@ -4,7 +4,6 @@ using RaftLog.Protocol;
 using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Coordinators;
 using RaftLog.Server.Requests;
-using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -13,26 +12,19 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// A request is posted to the shard's mailbox before the handler returns. Requests pipelined after a waiting join are therefore processed
 /// immediately; only their responses wait.
 /// </remarks>
-internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices services) : RequestHandler<TRequest, TResponse>
+internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coordinator)
+    : RequestHandler<TRequest, TResponse>
     where TRequest : class, IKafkaMessage<TRequest>
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <summary>Decides a request about one group.</summary>
     protected delegate GroupDecision Decide(GroupMachine machine, in GroupCaller caller, TRequest request, in DecisionTime now);
 
-    /// <summary>The shared handler dependencies.</summary>
-    protected HandlerServices Services => services;
+    /// <summary>The group coordinator.</summary>
+    protected GroupCoordinator Groups => coordinator;
 
     /// <summary>Returns the response's first error, for metrics.</summary>
     protected abstract ErrorCode ErrorOf(TResponse response);
-
-    /// <summary>Authorizes an operation on a group.</summary>
-    protected bool AllowsGroup(RequestContext context, AclOperation operation, string groupId) =>
-        services.Authorizer.Allows(context, operation, AclResource.Group, groupId);
-
-    /// <summary>Authorizes an operation on a topic.</summary>
-    protected bool AllowsTopic(RequestContext context, AclOperation operation, string topic, OnDenial onRefusal = OnDenial.Fail) =>
-        services.Authorizer.Allows(context, operation, AclResource.Topic, topic, onRefusal);
 
     /// <summary>Rejects the whole request.</summary>
     protected void Deny(RequestContext context, TRequest request, ErrorCode error)
@@ -63,7 +55,7 @@ internal abstract class GroupHandler<TRequest, TResponse>(HandlerServices servic
         if (isNeeded)
         {
             context.Pend(call);
-            services.Groups.Post(groupId, call);
+            coordinator.Post(groupId, call);
             return;
         }
 

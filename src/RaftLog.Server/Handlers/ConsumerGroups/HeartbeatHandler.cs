@@ -2,18 +2,21 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>Heartbeat (key 12), versions 0-4.</summary>
 /// <remarks>v3 static members; v4 flexible. Divergences from Kafka: none.</remarks>
-internal sealed class HeartbeatHandler(HandlerServices services) : GroupHandler<HeartbeatRequest, HeartbeatResponse>(services)
+internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : GroupHandler<HeartbeatRequest, HeartbeatResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, HeartbeatRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;

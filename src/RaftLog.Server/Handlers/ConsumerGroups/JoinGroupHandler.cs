@@ -2,7 +2,9 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -12,14 +14,15 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// flexible; v7 protocol type; v8 reason; v9 skip assignment (KIP-814). Divergences from Kafka: a member's second join fails its first with
 /// REBALANCE_IN_PROGRESS, whereas Kafka never responds to the first.
 /// </remarks>
-internal sealed class JoinGroupHandler(HandlerServices services) : GroupHandler<JoinGroupRequest, JoinGroupResponse>(services)
+internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : GroupHandler<JoinGroupRequest, JoinGroupResponse>(coordinator)
 {
     private const int NoGeneration = -1;
 
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, JoinGroupRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;

@@ -2,18 +2,21 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>LeaveGroup (key 13), versions 0-5.</summary>
 /// <remarks>v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.</remarks>
-internal sealed class LeaveGroupHandler(HandlerServices services) : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(services)
+internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, LeaveGroupRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -10,13 +11,14 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// Lists the groups that this broker coordinates; clients query every broker. v3 flexible; v4 filter by state (KIP-518); v5 filter by type (KIP-848).
 /// Filters are case-insensitive. Divergences from Kafka: none.
 /// </remarks>
-internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandler<ListGroupsRequest, ListGroupsResponse>
+internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : RequestHandler<ListGroupsRequest, ListGroupsResponse>
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListGroupsRequest request)
     {
-        var shards = services.Groups.Led.ToList();
-        var all = new GroupFanOut<object>(services.Groups, context, shards.Count, rows => Answer(context, request, rows));
+        var shards = coordinator.Led.ToList();
+        var all = new GroupFanOut<object>(coordinator, context, shards.Count, rows => Answer(context, request, rows));
         for (var i = 0; i < shards.Count; i++) all.Ask(i, shards[i], static (machine, caller) => machine.DecideList(caller), static error => error);
         all.Start();
     }
@@ -40,11 +42,11 @@ internal sealed class ListGroupsHandler(HandlerServices services) : RequestHandl
 
         var states = request.StatesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
         var types = request.TypesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var seesAll = services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther);
+        var seesAll = authorizer.AllowsCluster(context, AclOperation.Describe, OnDenial.AskForOther);
         foreach (var group in rows.OfType<List<ListGroupsResponse.ListedGroup>>().SelectMany(static group => group))
         {
             if (!Passes(states, group.GroupState) || !Passes(types, group.GroupType)) continue;
-            if (seesAll || services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, group.GroupId, OnDenial.LeaveOut))
+            if (seesAll || authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId, OnDenial.LeaveOut))
                 response.Groups.Add(group);
         }
 

@@ -2,7 +2,10 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -11,20 +14,24 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// v2-4 per-request retention time; v6 leader epochs; v7 static members; v8 flexible; v10 topic ids. An empty group id is allowed, for old clients.
 /// Divergences from Kafka: none.
 /// </remarks>
-internal sealed class OffsetCommitHandler(HandlerServices services) : GroupHandler<OffsetCommitRequest, OffsetCommitResponse>(services)
+internal sealed class OffsetCommitHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    GroupCoordinator coordinator)
+    : GroupHandler<OffsetCommitRequest, OffsetCommitResponse>(coordinator)
 {
     private const short TopicIdsFromVersion = 10;
 
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetCommitRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;
         }
 
-        var commit = new FilteredOffsetCommit(Services, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
+        var commit = new FilteredOffsetCommit(authorizer, cluster, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
         Ask(
             context,
             request.GroupId,

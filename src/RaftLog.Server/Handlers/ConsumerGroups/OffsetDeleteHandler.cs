@@ -2,18 +2,25 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
 /// <summary>OffsetDelete (key 47), version 0.</summary>
 /// <remarks>Offsets of topics that the group subscribes to cannot be deleted (KIP-496). Divergences from Kafka: none.</remarks>
-internal sealed class OffsetDeleteHandler(HandlerServices services) : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(services)
+internal sealed class OffsetDeleteHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    GroupCoordinator coordinator)
+    : GroupHandler<OffsetDeleteRequest, OffsetDeleteResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetDeleteRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Delete, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Delete, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;
@@ -64,12 +71,12 @@ internal sealed class OffsetDeleteHandler(HandlerServices services) : GroupHandl
 
     private OffsetDeleteRequest Accepted(RequestContext context, OffsetDeleteRequest request, out ErrorCode[] outcomes)
     {
-        var image = Services.Cluster.Image;
+        var image = cluster.Image;
         var errors = new List<ErrorCode>();
         var accepted = new OffsetDeleteRequest { GroupId = request.GroupId };
         foreach (var topic in request.Topics)
         {
-            var isAllowed = AllowsTopic(context, AclOperation.Read, topic.Name);
+            var isAllowed = authorizer.AllowsTopic(context, AclOperation.Read, topic.Name);
             var partitions = image.TryGetTopic(topic.Name, out var found) ? found.Partitions.Length : 0;
             var rows = new OffsetDeleteRequest.Topic { Name = topic.Name };
             foreach (var partition in topic.Partitions)

@@ -1,6 +1,8 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
@@ -12,7 +14,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// ids. In v1 a group error is set on every partition, because those clients treat an empty response as "no offset" (KP-66). Divergences from Kafka:
 /// none.
 /// </remarks>
-internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
+internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadata cluster, GroupCoordinator coordinator)
+    : RequestHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     private const short GroupErrorsFromVersion = 2;
     private const short SeveralGroupsFromVersion = 8;
@@ -23,7 +26,7 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
         var asked = GroupsOf(context, request);
-        var all = new GroupFanOut<OffsetFetchResponse.Group>(services.Groups, context, asked.Count, rows => Answer(context, request, rows));
+        var all = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, asked.Count, rows => Answer(context, request, rows));
         for (var i = 0; i < asked.Count; i++) Ask(context, all, i, asked[i], request.RequireStable);
         all.Start();
     }
@@ -107,13 +110,13 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
 
     private void Ask(RequestContext context, GroupFanOut<OffsetFetchResponse.Group> all, int place, OffsetFetchRequest.Group group, bool requireStable)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Group, group.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))
         {
             all.Know(place, Failed(group, ErrorCode.GroupAuthorizationFailed));
             return;
         }
 
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         var refused = new Dictionary<int, OffsetFetchResponse.TopicsRow>();
         var accepted = new OffsetFetchRequest.Group
         {
@@ -194,5 +197,5 @@ internal sealed class OffsetFetchHandler(HandlerServices services) : RequestHand
     }
 
     private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal = OnDenial.Fail) =>
-        services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic, onRefusal);
+        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onRefusal);
 }

@@ -2,7 +2,9 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -11,12 +13,13 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// Responds when the leader's assignment is stored. v3 static members; v4 flexible; v5 protocol type and name are verified (KIP-559). Divergences
 /// from Kafka: a member's second sync fails its first with REBALANCE_IN_PROGRESS.
 /// </remarks>
-internal sealed class SyncGroupHandler(HandlerServices services) : GroupHandler<SyncGroupRequest, SyncGroupResponse>(services)
+internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : GroupHandler<SyncGroupRequest, SyncGroupResponse>(coordinator)
 {
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, SyncGroupRequest request)
     {
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId))
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
         {
             Deny(context, request, ErrorCode.GroupAuthorizationFailed);
             return;

@@ -3,9 +3,12 @@ using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Handlers.Transactions;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.ConsumerGroups;
 
@@ -14,7 +17,12 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// v2 leader epochs; v3 flexible, and identifies the consumer for fencing (KIP-447); v4 TRANSACTION_ABORTABLE; v5 adds the group's offsets partition
 /// to the transaction, replacing AddOffsetsToTxn (KIP-890). Divergences from Kafka: none.
 /// </remarks>
-internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(services)
+internal sealed class TxnOffsetCommitHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    GroupCoordinator groups,
+    TransactionService transactions)
+    : GroupHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(groups)
 {
     private const short AddsPartitionFromVersion = 5;
 
@@ -27,16 +35,16 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
             return;
         }
 
-        var commit = new FilteredOffsetCommit(Services, context, CommitOf(request), hasTopicIds: false);
+        var commit = new FilteredOffsetCommit(authorizer, cluster, context, CommitOf(request), hasTopicIds: false);
         if (commit.Accepted.Topics.Count == 0)
         {
             Answer(context, ResponseOf(commit.Merge(null)));
             return;
         }
 
-        var call = new Commit(this, context, request, commit);
+        var call = new Commit(this, transactions, context, request, commit);
         context.Pend(call);
-        Services.Groups.Post(request.GroupId, call);
+        Groups.Post(request.GroupId, call);
     }
 
     /// <inheritdoc/>
@@ -79,12 +87,12 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
 
     private ErrorCode Check(RequestContext context, TxnOffsetCommitRequest request)
     {
-        if (!Producers.MayUse(Services, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
-        if (!AllowsGroup(context, AclOperation.Read, request.GroupId)) return ErrorCode.GroupAuthorizationFailed;
+        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return ErrorCode.GroupAuthorizationFailed;
         return request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId : ErrorCode.None;
     }
 
-    private sealed class Commit(TxnOffsetCommitHandler handler, RequestContext context, TxnOffsetCommitRequest request, FilteredOffsetCommit commit)
+    private sealed class Commit(TxnOffsetCommitHandler handler, TransactionService transactions, RequestContext context, TxnOffsetCommitRequest request, FilteredOffsetCommit commit)
         : TransactionalCommit(request.TransactionalId, request.ProducerId, request.ProducerEpoch), IPendingWork
     {
         public void Abandon()
@@ -94,7 +102,7 @@ internal sealed class TxnOffsetCommitHandler(HandlerServices services) : GroupHa
 
         public void Hurry() => Fail(ErrorCode.NotCoordinator);
 
-        internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => handler.Services.Transactions.JoinAsync(
+        internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => transactions.JoinAsync(
             TransactionalId, ProducerId, ProducerEpoch, [partition], adds: context.Version >= AddsPartitionFromVersion);
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>

@@ -1,9 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
@@ -12,20 +16,25 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// Adds the group's <c>__consumer_offsets</c> partition to the transaction (KP-51). v2 PRODUCER_FENCED; v3 flexible; v4 TRANSACTION_ABORTABLE.
 /// Divergences from Kafka: the request waits for the previous transaction to complete.
 /// </remarks>
-internal sealed class AddOffsetsToTxnHandler(HandlerServices services) : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(services.Logger)
+internal sealed class AddOffsetsToTxnHandler(
+    IAuthorizer authorizer,
+    GroupCoordinator groups,
+    TransactionService transactions,
+    ILogger logger)
+    : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<AddOffsetsToTxnResponse> AnswerAsync(RequestContext context, AddOffsetsToTxnRequest request)
     {
-        if (!Producers.MayUse(services, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
-        if (!services.Authorizer.Allows(context, AclOperation.Read, AclResource.Group, request.GroupId)) return Refuse(context, request, ErrorCode.GroupAuthorizationFailed);
+        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return Refuse(context, request, ErrorCode.GroupAuthorizationFailed);
 
         // Producers look for the group's coordinator only after this, so the topic may have to be created.
-        var (homes, error) = await services.Groups.LocateAsync([request.GroupId]);
+        var (homes, error) = await groups.LocateAsync([request.GroupId]);
         if (error != ErrorCode.None) return Refuse(context, request, error);
         var partition = new TopicPartition(TopicNames.ConsumerOffsets, homes[0].Partition);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
-        var answer = await services.Transactions.Coordinator.DecideAsync(new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true));
+        var answer = await transactions.Coordinator.DecideAsync(new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true));
         return answer.Error == ErrorCode.None ? new AddOffsetsToTxnResponse() : Refuse(context, request, answer.Error);
     }
 

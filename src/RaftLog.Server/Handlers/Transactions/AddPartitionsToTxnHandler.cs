@@ -1,9 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 using Transaction = RaftLog.Protocol.Messages.AddPartitionsToTxnRequest.AddPartitionsToTxnTransaction;
 using TopicResult = RaftLog.Protocol.Messages.AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult;
 
@@ -15,7 +19,12 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// TRANSACTION_ABORTABLE. Divergences from Kafka: the request waits for the previous transaction to complete, and verification fails for all
 /// partitions if any is not in the transaction.
 /// </remarks>
-internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : AdminHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(services)
+internal sealed class AddPartitionsToTxnHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    TransactionService transactions,
+    ILogger logger)
+    : AsyncRequestHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(logger)
 {
     private const short OfBrokersFromVersion = 4;
 
@@ -24,13 +33,13 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : Admi
     {
         if (context.Version < OfBrokersFromVersion)
         {
-            return Producers.MayUse(Services, context, request.V3AndBelowTransactionalId)
+            return Producers.MayUse(authorizer, transactions, context, request.V3AndBelowTransactionalId)
                 ? new AddPartitionsToTxnResponse { ResultsByTopicV3AndBelow = await JoinAsync(context, OnlyOneOf(request)) }
                 : Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         }
 
-        if (!AllowsCluster(context, AclOperation.ClusterAction)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!Services.Transactions.IsOffered) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!transactions.IsOffered) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var response = new AddPartitionsToTxnResponse();
         foreach (var asked in request.Transactions)
             response.ResultsByTransaction.Add(new() { TransactionalId = asked.TransactionalId, TopicResults = await JoinAsync(context, asked) });
@@ -61,7 +70,7 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : Admi
 
     private async Task<List<TopicResult>> JoinAsync(RequestContext context, Transaction asked)
     {
-        var image = Services.Cluster.Image;
+        var image = cluster.Image;
         List<TopicPartition> partitions = [.. asked.Topics.SelectMany(static topic => topic.Partitions, static (topic, index) => new TopicPartition(topic.Name, index)).Distinct()];
         var refused = new Dictionary<TopicPartition, ErrorCode>();
         foreach (var partition in partitions)
@@ -71,7 +80,7 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : Admi
 
         if (refused.Count > 0) return ResultsOf(asked, partition => refused.GetValueOrDefault(partition, ErrorCode.OperationNotAttempted));
         var producer = new ProducerIdentity(asked.ProducerId, asked.ProducerEpoch);
-        var answer = await Services.Transactions.Coordinator.DecideAsync(new JoinTransaction(asked.TransactionalId, producer, partitions, Adds: !asked.VerifyOnly));
+        var answer = await transactions.Coordinator.DecideAsync(new JoinTransaction(asked.TransactionalId, producer, partitions, Adds: !asked.VerifyOnly));
         context.Note(answer.Error);
         return ResultsOf(asked, _ => answer.Error);
     }
@@ -79,7 +88,7 @@ internal sealed class AddPartitionsToTxnHandler(HandlerServices services) : Admi
     private ErrorCode Check(RequestContext context, MetadataImage image, TopicPartition partition)
     {
         var mayWrite = context.Version >= OfBrokersFromVersion
-            || (!TopicNames.IsInternal(partition.Topic) && Services.Authorizer.Allows(context, AclOperation.Write, AclResource.Topic, partition.Topic));
+            || (!TopicNames.IsInternal(partition.Topic) && authorizer.AllowsTopic(context, AclOperation.Write, partition.Topic));
         if (!mayWrite) return ErrorCode.TopicAuthorizationFailed;
         return image.TryGetGroup(partition, out _) ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
     }

@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 using static RaftLog.Protocol.Messages.DescribeTransactionsResponse;
 
 namespace RaftLog.Server.Handlers.Transactions;
@@ -12,8 +14,11 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// KIP-664. Omits topics that the client may not describe. Divergences from Kafka: while markers are being written, partitions that already have
 /// their marker are still listed; duplicate ids get a single row.
 /// </remarks>
-internal sealed class DescribeTransactionsHandler(HandlerServices services)
-    : AsyncRequestHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(services.Logger)
+internal sealed class DescribeTransactionsHandler(
+    IAuthorizer authorizer,
+    TransactionService transactions,
+    ILogger logger)
+    : AsyncRequestHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>(logger)
 {
     /// <summary>The maximum number of concurrent lookups, so that a large request cannot fill the coordinators' mailboxes.</summary>
     private const int LookupsMax = 256;
@@ -43,9 +48,9 @@ internal sealed class DescribeTransactionsHandler(HandlerServices services)
 
     private async Task<(StoredTransaction? Stored, ErrorCode Error)> FindAsync(RequestContext context, string id)
     {
-        if (!services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id)) return (null, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id)) return (null, ErrorCode.TransactionalIdAuthorizationFailed);
         if (id.Length == 0) return (null, ErrorCode.InvalidRequest);
-        var found = await services.Transactions.Coordinator.FindAsync(id);
+        var found = await transactions.Coordinator.FindAsync(id);
         return found is (null, ErrorCode.None) ? (null, ErrorCode.TransactionalIdNotFound) : found;
     }
 
@@ -60,7 +65,7 @@ internal sealed class DescribeTransactionsHandler(HandlerServices services)
         Topics =
         [
             .. stored.Partitions.GroupBy(static partition => partition.Topic, static partition => partition.Partition)
-                .Where(topic => services.Authorizer.Allows(context, AclOperation.Describe, AclResource.Topic, topic.Key, OnDenial.LeaveOut))
+                .Where(topic => authorizer.AllowsTopic(context, AclOperation.Describe, topic.Key, OnDenial.LeaveOut))
                 .Select(static topic => new TopicData { Topic = topic.Key, Partitions = [.. topic] }),
         ],
     };

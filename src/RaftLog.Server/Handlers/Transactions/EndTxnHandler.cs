@@ -1,7 +1,11 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
@@ -11,19 +15,24 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// TRANSACTION_ABORTABLE; v5 protocol v2 (KIP-890). Divergences from Kafka: a retry succeeds while markers are still being written. In v5, committing
 /// a timed-out transaction returns TRANSACTION_ABORTABLE, so the producer can recover.
 /// </remarks>
-internal sealed class EndTxnHandler(HandlerServices services) : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(services.Logger)
+internal sealed class EndTxnHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    TransactionService transactions,
+    ILogger logger)
+    : AsyncRequestHandler<EndTxnRequest, EndTxnResponse>(logger)
 {
     private const short ProtocolV2FromVersion = 5;
 
     /// <inheritdoc/>
     protected override async Task<EndTxnResponse> AnswerAsync(RequestContext context, EndTxnRequest request)
     {
-        if (!Producers.MayUse(services, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var end = new EndTransaction(request.TransactionalId, producer, request.Committed, context.Version >= ProtocolV2FromVersion);
 
         // Never resubmit a protocol v1 request: after waiting for the controller, it could end a later transaction.
-        var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(services, end) : services.Transactions.Coordinator.DecideAsync(end));
+        var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(cluster, transactions, end) : transactions.Coordinator.DecideAsync(end));
         if (error != ErrorCode.None) return Refuse(context, request, error);
         return end.IsProtocolV2 ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch } : new EndTxnResponse();
     }

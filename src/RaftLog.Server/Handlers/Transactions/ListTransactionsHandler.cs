@@ -1,8 +1,10 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
@@ -11,7 +13,13 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// Lists the transactional ids that this broker coordinates; clients query every broker (KIP-664). v1 duration filter (KIP-994); v2 id pattern filter
 /// (KIP-1152). Divergences from Kafka: the cost of matching a pattern is bounded.
 /// </remarks>
-internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(services.Logger)
+internal sealed class ListTransactionsHandler(
+    IAuthorizer authorizer,
+    TransactionService transactions,
+    PatternQueue patterns,
+    TimeProvider calendar,
+    ILogger logger)
+    : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<ListTransactionsResponse> AnswerAsync(RequestContext context, ListTransactionsRequest request)
@@ -20,20 +28,20 @@ internal sealed class ListTransactionsHandler(HandlerServices services) : AsyncR
         await Task.Yield();
         var filter = new TransactionFilter(request);
         var response = new ListTransactionsResponse { UnknownStateFilters = [.. filter.UnknownStates] };
-        var nowMs = services.NowMs;
-        foreach (var (ids, error) in await services.Transactions.Coordinator.ListAsync())
+        var nowMs = calendar.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var (ids, error) in await transactions.Coordinator.ListAsync())
         {
             // Ignore NOT_COORDINATOR: the new leader lists those ids. Any other error, such as a loading shard, would make the list incomplete.
             if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                if (services.Authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.LeaveOut) && filter.Passes(stored, nowMs))
+                if (authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.LeaveOut) && filter.Passes(stored, nowMs))
                     response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
             }
         }
 
         if (request.TransactionalIdPattern is not { Length: > 0 } pattern) return response;
-        var result = await services.Patterns.MatchAsync(pattern, response.TransactionStates.Select(static row => row.TransactionalId));
+        var result = await patterns.MatchAsync(pattern, response.TransactionStates.Select(static row => row.TransactionalId));
         if (result is not { Problem: null }) return Refuse(context, request, result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression);
         var matches = result.Names.ToHashSet(StringComparer.Ordinal);
         response.TransactionStates.RemoveAll(row => !matches.Contains(row.TransactionalId));

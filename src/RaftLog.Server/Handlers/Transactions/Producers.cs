@@ -2,6 +2,8 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Handlers.Transactions;
 
@@ -12,8 +14,8 @@ internal static class Producers
     /// True if transactions are enabled and the client may write with this transactional id. Otherwise callers return
     /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
     /// </summary>
-    internal static bool MayUse(HandlerServices services, RequestContext context, string transactionalId) =>
-        services.Transactions.IsOffered && services.Authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
+    internal static bool MayUse(IAuthorizer authorizer, TransactionService transactions, RequestContext context, string transactionalId) =>
+        transactions.IsOffered && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
 
     /// <summary>
     /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS, which Kafka also returns when
@@ -36,12 +38,12 @@ internal static class Producers
     /// Submits a request that may need a new producer id to the coordinator. Few requests need an id, so it is allocated only after the coordinator
     /// defers the request. Other requests therefore do not depend on the controller.
     /// </summary>
-    internal static async Task<TransactionResponse> DecideAsync(HandlerServices services, TransactionRequest request)
+    internal static async Task<TransactionResponse> DecideAsync(IClusterMetadata cluster, TransactionService transactions, TransactionRequest request)
     {
-        var coordinator = services.Transactions.Coordinator;
+        var coordinator = transactions.Coordinator;
         var answer = await coordinator.DecideAsync(request);
         if (answer.Error != ErrorCode.CoordinatorLoadInProgress) return answer;
-        var (spare, error) = await NextIdAsync(services.Cluster);
+        var (spare, error) = await NextIdAsync(cluster);
         return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionResponse.Refused(error);
     }
 }

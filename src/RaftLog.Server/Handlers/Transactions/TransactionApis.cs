@@ -10,15 +10,22 @@ namespace RaftLog.Server.Handlers.Transactions;
 internal static class TransactionApis
 {
     /// <summary>One row per API of this folder.</summary>
-    internal static IEnumerable<ServedApi> Rows(HandlerServices services) =>
-    [
-        Row(ApiKey.AddPartitionsToTxn, new AddPartitionsToTxnHandler(services), OnId(Write), new(Write, AclResource.Topic), new(ClusterAction, AclResource.Cluster)),
-        Row(ApiKey.AddOffsetsToTxn, new AddOffsetsToTxnHandler(services), OnId(Write), new(Read, AclResource.Group)),
-        Row(ApiKey.EndTxn, new EndTxnHandler(services), OnId(Write)),
-        Row(ApiKey.WriteTxnMarkers, new WriteTxnMarkersHandler(services), new(Alter, AclResource.Cluster), new(ClusterAction, AclResource.Cluster)),
-        Row(ApiKey.DescribeTransactions, new DescribeTransactionsHandler(services), OnId(Describe), new(Describe, AclResource.Topic)),
-        Row(ApiKey.ListTransactions, new ListTransactionsHandler(services), OnId(Describe)),
-    ];
+    internal static IEnumerable<ServedApi> Rows(HandlerServices services)
+    {
+        var authorizer = services.Authorizer;
+        var cluster = services.Cluster;
+        var logger = services.Logger;
+        var transactions = services.Transactions;
+        return
+        [
+            Row(ApiKey.AddPartitionsToTxn, new AddPartitionsToTxnHandler(authorizer, cluster, transactions, logger), OnId(Write), new(Write, AclResource.Topic), new(ClusterAction, AclResource.Cluster)),
+            Row(ApiKey.AddOffsetsToTxn, new AddOffsetsToTxnHandler(authorizer, services.Groups, transactions, logger), OnId(Write), new(Read, AclResource.Group)),
+            Row(ApiKey.EndTxn, new EndTxnHandler(authorizer, cluster, transactions, logger), OnId(Write)),
+            Row(ApiKey.WriteTxnMarkers, new WriteTxnMarkersHandler(authorizer, cluster, transactions, services.Calendar, logger), new(Alter, AclResource.Cluster), new(ClusterAction, AclResource.Cluster)),
+            Row(ApiKey.DescribeTransactions, new DescribeTransactionsHandler(authorizer, transactions, logger), OnId(Describe), new(Describe, AclResource.Topic)),
+            Row(ApiKey.ListTransactions, new ListTransactionsHandler(authorizer, transactions, services.Patterns, services.Calendar, logger), OnId(Describe)),
+        ];
+    }
 
     /// <summary>A permission on the transactional id.</summary>
     internal static AccessCheck OnId(AclOperation operation) => new(operation, AclResource.TransactionalId);

@@ -1,10 +1,13 @@
+using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
+using RaftLog.Server.Transactions;
 using static RaftLog.Protocol.Messages.WriteTxnMarkersResponse;
 
 namespace RaftLog.Server.Handlers.Transactions;
@@ -14,15 +17,21 @@ namespace RaftLog.Server.Handlers.Transactions;
 /// Lets an operator abort a transaction in a partition, bypassing the coordinator (KIP-664). v2 transaction version. Divergences from Kafka:
 /// coordinators do not use this API, so a commit returns INVALID_REQUEST, and an abort without an open transaction returns INVALID_TXN_STATE.
 /// </remarks>
-internal sealed class WriteTxnMarkersHandler(HandlerServices services) : AdminHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(services)
+internal sealed class WriteTxnMarkersHandler(
+    IAuthorizer authorizer,
+    IClusterMetadata cluster,
+    TransactionService transactions,
+    TimeProvider calendar,
+    ILogger logger)
+    : AsyncRequestHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(logger)
 {
     /// <inheritdoc/>
     protected override async Task<WriteTxnMarkersResponse> AnswerAsync(RequestContext context, WriteTxnMarkersRequest request)
     {
-        var isAllowed = Services.Authorizer.Allows(context, AclOperation.ClusterAction, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther)
-            || AllowsCluster(context, AclOperation.Alter);
+        var isAllowed = authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.AskForOther)
+            || authorizer.AllowsCluster(context, AclOperation.Alter);
         if (!isAllowed) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!Services.Transactions.IsOffered) return Refuse(context, request, ErrorCode.UnsupportedForMessageFormat);
+        if (!transactions.IsOffered) return Refuse(context, request, ErrorCode.UnsupportedForMessageFormat);
 
         var response = ResponseOf(request, ErrorCode.None);
         foreach (var (asked, result) in request.Markers.Zip(response.Markers))
@@ -60,8 +69,8 @@ internal sealed class WriteTxnMarkersHandler(HandlerServices services) : AdminHa
     private async Task<ErrorCode> AbortAsync(WriteTxnMarkersRequest.WritableTxnMarker asked, TopicPartition partition)
     {
         if (asked.TransactionResult || asked.ProducerId < 0 || asked.ProducerEpoch < 0) return ErrorCode.InvalidRequest;
-        if (!Services.Cluster.Image.TryGetGroup(partition, out var group)) return ErrorCode.UnknownTopicOrPartition;
-        var marker = new TransactionMarker(ControlRecordType.Abort, asked.ProducerId, asked.ProducerEpoch, asked.CoordinatorEpoch, Services.NowMs);
-        return await Services.Transactions.Markers.AppendAsync(group, marker, MarkerKind.Forced);
+        if (!cluster.Image.TryGetGroup(partition, out var group)) return ErrorCode.UnknownTopicOrPartition;
+        var marker = new TransactionMarker(ControlRecordType.Abort, asked.ProducerId, asked.ProducerEpoch, asked.CoordinatorEpoch, calendar.GetUtcNow().ToUnixTimeMilliseconds());
+        return await transactions.Markers.AppendAsync(group, marker, MarkerKind.Forced);
     }
 }
