@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Tests;
@@ -19,7 +18,7 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 
     public bool HasRules => true;
 
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         var check = new AccessCheck(operation, resource);
         Checks.Enqueue((context.Api, check));
@@ -28,7 +27,7 @@ internal sealed class RecordingAuthorizer : IAuthorizer
         return !Forbids(check, name);
     }
 
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) =>
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
         Allows(context, operation, resource, "some");
 
     /// <summary>Completes when a handler of the API has begun to work.</summary>

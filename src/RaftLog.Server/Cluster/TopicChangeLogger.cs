@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Cluster;
 
@@ -15,7 +15,7 @@ internal sealed class TopicChangeLogger(ILogger logger, ConfigLookup configs)
     internal const string Ourselves = "the cluster itself";
 
     /// <summary>Describes a client for log messages.</summary>
-    internal static string NameOf(RequestContext context) =>
+    internal static string NameOf(IAuthorizableRequest context) =>
         context.ClientId.Length == 0 ? $"a client at {context.Client.Address}" : $"client '{LoggedId.Of(context.ClientId)}' at {context.Client.Address}";
 
     /// <summary>Logs a topic's creation.</summary>

@@ -34,7 +34,7 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     /// until its successor is known. Clients then retry quickly, whereas some back off for a second or two if there is no leader. There are three
     /// exceptions: a fenced broker (see <c>PartitionView</c>); this broker, if its replica is corrupt or failed and no other replica can take
     /// over; and this broker, if it no longer leads and its metadata is stale, because it may never learn of the successor (see
-    /// <c>StaleMetadata</c>). Look up the leader just before writing the response (<c>RequestContext.RespondInTurn</c>), or
+    /// <c>StaleMetadata</c>). Look up the leader just before writing the response (<c>RequestContext.RespondDeferred</c>), or
     /// the result could be older than preceding responses.
     /// </remarks>
     internal KnownLeader Of(MetadataImage image, RaftGroupId group) =>

@@ -116,7 +116,7 @@ internal sealed class MetadataHandler(
             if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
             if (TopicNames.Check(name) is not null) continue;
-            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut)) continue; // reported by AnswerByName
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut)) continue; // reported by DescribeByName
             if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
             else if (quota.Veto(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
             else missing.Add(name);

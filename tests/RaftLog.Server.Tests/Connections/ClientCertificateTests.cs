@@ -153,7 +153,7 @@ public sealed class ClientCertificateTests : IDisposable
         AssertRefused($"ca: {own.Ca}", "6:7: listeners.0.tls.ca: has no effect while listeners.0.tls.clientAuth is none; set that to request or require, or remove this key");
         AssertRefused("clientAuth: always", "6:7: listeners.0.tls.clientAuth: 'always' is not one of none, request, require");
         AssertRefused($"clientAuth: require\n      ca: {own.Key}", $"7:7: listeners.0.tls.ca: {own.Key} cannot be used: it holds no certificate in PEM form");
-        AssertRefused($"clientAuth: require\n      ca: {own.Ca}\n      principalRules: 'RULE:a/b'", "8:7: listeners.0.tls.principalRules: 'RULE:a/b' lacks a slash: RULE:pattern/replacement/");
+        AssertRefused($"clientAuth: require\n      ca: {own.Ca}\n      principalRules: 'RULE:a/b'", "8:7: listeners.0.tls.principalRules: 'RULE:a/b' is missing a slash; expected RULE:pattern/replacement/");
 
         void AssertRefused(string keys, string why) => Assert.StartsWith(
             $"broker.yaml:{why}",

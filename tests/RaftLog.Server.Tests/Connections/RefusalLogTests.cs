@@ -22,7 +22,7 @@ public sealed class RefusalLogTests : IDisposable
         var answer = await client.AskAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
 
         Assert.Equal(ErrorCode.IllegalSaslState, answer.ErrorCode);
-        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) wants to authenticate with SASL on listener external", "set the client's security.protocol to PLAINTEXT");
+        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external, which does not use SASL", "set the client's security.protocol to PLAINTEXT");
     }
 
     [Theory]
@@ -44,8 +44,8 @@ public sealed class RefusalLogTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\u0016\u0003\u0001\u0002\u0000\u0001", "it sent TLS; this listener speaks plaintext, so set the client's security.protocol to PLAINTEXT")]
-    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port speaks Kafka's protocol, and metrics and health are at the admin endpoint (admin.port)")]
+    [InlineData("\u0016\u0003\u0001\u0002\u0000\u0001", "it sent TLS; this listener uses plaintext, so set the client's security.protocol to PLAINTEXT")]
+    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)")]
     public async Task Another_protocol_is_named_also_where_its_start_could_be_a_length(string start, string said)
     {
         await using var broker = await StartAsync(static options => (options.Network.RequestBytesMax, options.Network.RequestMemoryMax) = (1 << 30, 1 << 30));
@@ -71,7 +71,7 @@ public sealed class RefusalLogTests : IDisposable
         await large.SendRawAsync(new byte[] { 0x0f, 0, 0, 0 });
         await large.AssertClosedAsync();
 
-        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 2 of Produce, which is not supported: 3 to");
+        AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent version 2 of Produce, which is not supported (supported versions: 3 to");
         AssertSaid("(client.id 'billing-7', apache-kafka-java 3.9.0) on listener external: it sent a request that is too large: 251658240 bytes, and at most 104857600 are accepted (network.requestBytesMax)");
     }
 
@@ -105,7 +105,7 @@ public sealed class RefusalLogTests : IDisposable
 
         await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
 
-        AssertSaid("Refused a connection from 127.0.0.1:", "on listener external: as many are open as network.connectionsMax allows, which is 1.");
+        AssertSaid("Rejected a connection from 127.0.0.1:", "on listener external: connection limit reached (network.connectionsMax is 1).");
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class RefusalLogTests : IDisposable
 
         await RawClient.AssertRefusedAsync(broker.KafkaEndpoints[0]);
 
-        AssertSaid("Refused a connection from 127.0.0.1:", "which is 10.");
+        AssertSaid("Rejected a connection from 127.0.0.1:", " is 10).");
         clients.ForEach(static client => client.Dispose());
     }
 
@@ -136,7 +136,7 @@ public sealed class RefusalLogTests : IDisposable
         AssertSaid("orders", $"client '{new string('c', 64)}...' at 127.0.0.1");
     }
 
-    private static bool IsRefusal(string line) => line.Contains("does not exist here", StringComparison.Ordinal);
+    private static bool IsRefusal(string line) => line.Contains("an unknown API", StringComparison.Ordinal);
 
     private static async Task<RawClient> IntroducedAsync(BrokerServer broker)
     {

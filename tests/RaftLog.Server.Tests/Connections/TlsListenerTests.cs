@@ -59,8 +59,8 @@ public sealed class TlsListenerTests : IDisposable
     }
 
     [Theory]
-    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port speaks Kafka's protocol, and metrics and health are at the admin endpoint (admin.port)")]
-    [InlineData("\0\0\0\u0010\0\u0012\0\0\0\0\0\u0001\0\u0006client", "it sent something else than TLS; this listener speaks TLS, so set the client's security.protocol to SSL")]
+    [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)")]
+    [InlineData("\0\0\0\u0010\0\u0012\0\0\0\0\0\u0001\0\u0006client", "it sent data that is not TLS; this listener requires TLS, so set the client's security.protocol to SSL")]
     public async Task A_client_without_tls_is_told_apart_and_hung_up_on(string start, string said)
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));

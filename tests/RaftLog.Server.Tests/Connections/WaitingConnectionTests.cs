@@ -26,6 +26,6 @@ public sealed class WaitingConnectionTests
             await Task.WhenAny(first.ReadFrameAsync(), second.ReadFrameAsync());
         });
 
-        Assert.True(log.Says("as many are open as network.connectionsMax allows, which is 1"));
+        Assert.True(log.Says("connection limit reached (network.connectionsMax is 1)"));
     }
 }

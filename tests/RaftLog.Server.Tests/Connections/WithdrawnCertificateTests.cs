@@ -98,7 +98,7 @@ public sealed class WithdrawnCertificateTests : IDisposable
 
         await client.AssertClosedAsync();
         await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken); // Kestrel ends an idle one after two
-        Assert.True(_log.Says($"its certificate is withdrawn. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"), string.Join('\n', _log.Lines));
+        Assert.True(_log.Says($"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"), string.Join('\n', _log.Lines));
     }
 
     [Fact]

@@ -46,11 +46,11 @@ public sealed class GroupEventLoggerTests : IDisposable
         Assert.Collection(
             lines,
             static line => Assert.Matches(@"^Group readers: client .+ at 127\.0\.0\.1 joined, members: 1$", line),
-            static line => Assert.Equal("Group readers: rebalance begins, because a member joined", line),
+            static line => Assert.Equal("Group readers: rebalance started because a member joined", line),
             static line => Assert.Equal("Group readers: rebalance complete, generation: 1, members: 1", line),
             static line => Assert.Matches(@"^Group readers: client .+ at 127\.0\.0\.1 left \(its client closed or unsubscribed\), members: 0$", line),
-            static line => Assert.Equal("Group readers: rebalance begins, because a member left", line),
-            static line => Assert.Equal("Group readers: nobody is left in generation 2; committed offsets stay for offsets.retention.minutes", line));
+            static line => Assert.Equal("Group readers: rebalance started because a member left", line),
+            static line => Assert.Equal("Group readers: empty in generation 2; committed offsets are retained for offsets.retention.minutes", line));
     }
 
     [Theory]

@@ -280,7 +280,7 @@ public sealed class FetchTests
 
     private static (long HighWatermark, long LastStableOffset, long LogStartOffset) Told(TestBroker broker, FetchTarget target)
     {
-        var answer = new FetchResponseBuilder(broker.Handlers, TestClusterMetadata.Listener, 11, onlyStable: false);
+        var answer = new FetchResponseBuilder(broker.Handlers.Leadership, broker.Handlers.Metrics, TestClusterMetadata.Listener, 11, onlyStable: false);
         answer.Add(target);
         var row = answer.Response.Only();
         return (row.HighWatermark, row.LastStableOffset, row.LogStartOffset);

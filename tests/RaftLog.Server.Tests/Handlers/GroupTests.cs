@@ -323,9 +323,9 @@ public sealed class GroupTests
     {
         public bool HasRules => true;
 
-        public bool Allows(Requests.RequestContext context, AclOperation operation, AclResource asked, string askedName, OnDenial onRefusal) =>
+        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource asked, string askedName, OnDenial onRefusal) =>
             asked != resource || (name is not null && askedName != name);
 
-        public bool AllowsSome(Requests.RequestContext context, AclOperation operation, AclResource asked) => asked != resource;
+        public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource asked) => asked != resource;
     }
 }

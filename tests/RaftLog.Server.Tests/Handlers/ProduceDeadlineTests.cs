@@ -71,9 +71,10 @@ public sealed class ProduceDeadlineTests
         var context = new RequestContext(queue, new ClientIdentity(TestClusterMetadata.Listener, new IPEndPoint(IPAddress.Loopback, 1)), header, TimeProvider.System);
         var request = Batches.Produce("t", 0, []);
         for (var i = 1; i < partitions; i++) request.TopicData[0].PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = i });
-        var services = broker.Handlers with { Deadlines = wheel };
-        var answers = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services);
-        return (new ProduceOperation(context, AckLevel.Quorum, answers, services), queue);
+        var services = broker.Handlers;
+        var dependencies = new ProduceDependencies(wheel, services.Metrics, services.Taps, services.DecompressedBytesMax);
+        var answers = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services.Leadership, services.Partitions, services.Cluster.SelfId);
+        return (new ProduceOperation(context, AckLevel.Quorum, answers, dependencies), queue);
     }
 
     private sealed class CollectingQueue : IResponseQueue

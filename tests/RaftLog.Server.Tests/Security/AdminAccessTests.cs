@@ -39,7 +39,7 @@ public sealed class AdminAccessTests : IDisposable
         foreach (var path in (string[])["/healthz", "/startupz", "/readyz", "/restartz"]) Assert.Equal((HttpStatusCode.OK, "ok\n"), await GetAsync(broker, path));
         foreach (var path in (string[])["/metrics", "/", "/readyz?verbose", "/readyz/", "/READYZ?Verbose=1", "/elsewhere"])
         {
-            Assert.Equal((HttpStatusCode.Unauthorized, "log in\n"), await GetAsync(broker, path));
+            Assert.Equal((HttpStatusCode.Unauthorized, "authentication required\n"), await GetAsync(broker, path));
             Assert.NotEqual(HttpStatusCode.Unauthorized, (await GetAsync(broker, path, Basic("admin", "first-secret"))).Status);
         }
 
@@ -48,21 +48,22 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Bearer", "0123456789abcdee", "its token is not that of admin.tokenFile")]
-    [InlineData("Bearer", "", "its token is not that of admin.tokenFile")]
-    [InlineData("Basic", "YWRtaW46d3Jvbmctc2VjcmV0", "could not log in as 'admin' on listener admin: wrong user or password")]
-    [InlineData("Basic", "c3RyYW5nZXI6Zmlyc3Qtc2VjcmV0", "could not log in on listener admin: wrong user or password")]
-    [InlineData("Basic", "no base64", "could not log in on listener admin")]
-    [InlineData("Digest", "YWRtaW46Zmlyc3Qtc2VjcmV0", "could not log in on listener admin")]
+    [InlineData("Bearer", "0123456789abcdee", "its token does not match admin.tokenFile")]
+    [InlineData("Bearer", "", "its token does not match admin.tokenFile")]
+    [InlineData("Basic", "YWRtaW46d3Jvbmctc2VjcmV0", "as 'admin' on listener admin: wrong user or password")]
+    [InlineData("Basic", "c3RyYW5nZXI6Zmlyc3Qtc2VjcmV0", "on listener admin: wrong user or password")]
+    [InlineData("Basic", "no base64", "on listener admin: malformed PLAIN message")]
+    [InlineData("Digest", "YWRtaW46Zmlyc3Qtc2VjcmV0", "on listener admin: malformed PLAIN message")]
     public async Task A_wrong_login_gets_nobody_in_and_not_even_a_word(string scheme, string parameter, string said)
     {
         await using var broker = await StartAsync();
 
-        Assert.Equal((HttpStatusCode.Unauthorized, "log in\n"), await GetAsync(broker, "/metrics", new(scheme, parameter)));
+        Assert.Equal((HttpStatusCode.Unauthorized, "authentication required\n"), await GetAsync(broker, "/metrics", new(scheme, parameter)));
         Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync(broker, "/healthz", new(scheme, parameter))).Status);
 
         Assert.True(_log.Says(said), string.Join('\n', _log.Lines));
         Assert.False(_log.Says("secret"));
+        Assert.False(_log.Says("'stranger'"));
     }
 
     [Fact]

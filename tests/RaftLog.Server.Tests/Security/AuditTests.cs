@@ -234,7 +234,7 @@ public sealed class AuditTests
         for (var i = 0; i < AuditTopic.EventsMax + 200; i++) topic.Add(new("User:a", bench.Client.Address, "external", "", "Login", "", "", ErrorCode.None));
 
         Assert.InRange(dropped, 100, 200);
-        Assert.True(bench.Log.Says("An event is in the log only"));
+        Assert.True(bench.Log.Says("Audit queue full"));
         await topic.DisposeAsync();
         Assert.Equal(AuditTopic.EventsMax + 200, dropped);
     }

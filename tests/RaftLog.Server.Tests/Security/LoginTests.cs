@@ -187,7 +187,7 @@ public sealed class LoginTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => SayAsync(login, "\0alice\0wrong"));
 
         Assert.False(login.IsLoggedIn);
-        Assert.False(_bench.Log.Says("could not log in"));
+        Assert.False(_bench.Log.Says("Authentication failed"));
     }
 
     [Fact]
@@ -214,8 +214,8 @@ public sealed class LoginTests : IDisposable
         login.Choose(Plain, 1);
         await SayAsync(login, "\0my-password\0other-word");
 
-        Assert.True(_bench.Log.Says("127.0.0.1:40000 could not log in as 'alice' on listener external: wrong user or password."));
-        Assert.True(_bench.Log.Says("127.0.0.1:40000 could not log in on listener external: wrong user or password."));
+        Assert.True(_bench.Log.Says("Authentication failed for 127.0.0.1:40000 as 'alice' on listener external: wrong user or password."));
+        Assert.True(_bench.Log.Says("Authentication failed for 127.0.0.1:40000 on listener external: wrong user or password."));
         Assert.False(_bench.Log.Says("my-password"));
         Assert.False(_bench.Log.Says("word'"));
         Assert.False(_bench.Log.Says("other-word"));

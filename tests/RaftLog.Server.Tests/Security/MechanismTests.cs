@@ -53,7 +53,7 @@ public sealed class MechanismTests : IDisposable
         var tooLong = new ScramClient(HashAlgorithmName.SHA256, "alice", "secret", new string('n', 5000));
 
         Assert.Null((await NewExchange().NextAsync(Encoding.UTF8.GetBytes(longest.First))).Failure);
-        Assert.Equal("the token is not SCRAM's", (await NewExchange().NextAsync(Encoding.UTF8.GetBytes(tooLong.First))).Failure?.Reason);
+        Assert.Equal("malformed SCRAM message", (await NewExchange().NextAsync(Encoding.UTF8.GetBytes(tooLong.First))).Failure?.Reason);
 
         ScramExchange NewExchange() => new(_bench.Services.Users, ScramMechanism.Sha256);
     }

@@ -55,13 +55,13 @@ public sealed class TokenTests : IDisposable
     }
 
     [Theory]
-    [InlineData("iss", "its token is of another issuer")]
+    [InlineData("iss", "its token is from another issuer")]
     [InlineData("aud", "its token is for another audience")]
     [InlineData("exp", "its token has expired")]
     [InlineData("sub", "its token has no name in the claim sub")]
     [InlineData("key", "its token is not signed by a key of the issuer")]
     [InlineData("nbf", "its token is not valid yet")]
-    [InlineData("none", "its token is signed by an algorithm that does not count")]
+    [InlineData("none", "its token is signed with an unsupported algorithm")]
     [InlineData("hmac", "its token is")]
     [InlineData("jwe", "its token is not valid")]
     [InlineData("text", "its token is not valid")]
@@ -155,12 +155,12 @@ public sealed class TokenTests : IDisposable
     {
         File.WriteAllText(KeysFile, KeysOf(Key).Replace("\"use\":\"sig\"", purpose, StringComparison.Ordinal));
 
-        Assert.EndsWith("it holds no public keys for signatures", Assert.Throws<BrokerStartException>(() => Open(Options())).Message, StringComparison.Ordinal);
+        Assert.EndsWith("the JWK set has no public signing keys", Assert.Throws<BrokerStartException>(() => Open(Options())).Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("""{"alg":"RS256","kid":"1","crit":["x"],"x":1}""", "its token has a critical header, which is not supported")]
-    [InlineData("""{"alg":"EdDSA","kid":"2"}""", "its token is signed by an algorithm that does not count")]
+    [InlineData("""{"alg":"EdDSA","kid":"2"}""", "its token is signed with an unsupported algorithm")]
     public async Task An_unsupported_header_is_rejected_with_its_reason(string header, string problem)
     {
         WriteKeys(Key);
@@ -206,8 +206,8 @@ public sealed class TokenTests : IDisposable
     {
         var source = new Source();
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
-        Assert.Equal("the keys of its token's issuer are not known yet", (await rules.JudgeAsync(Token())).Problem);
-        Assert.True(_bench.Log.Says("nobody logs in with a token"));
+        Assert.Equal("the issuer's signing keys (JWKS) are not loaded yet", (await rules.JudgeAsync(Token())).Problem);
+        Assert.True(_bench.Log.Says("OAUTHBEARER authentication fails"));
 
         source.Text = KeysOf(Key);
         _bench.Time.Advance(source.Pause);
@@ -221,12 +221,12 @@ public sealed class TokenTests : IDisposable
             Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
         }
 
-        Assert.Single(_bench.Log.Lines, static line => line.Contains("stay in force", StringComparison.Ordinal));
+        Assert.Single(_bench.Log.Lines, static line => line.Contains("remain in use", StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData("{0}/realm", "{0}/keys", null)]
-    [InlineData("{0}/other", "{0}/keys", "it names another issuer")]
+    [InlineData("{0}/other", "{0}/keys", "names an issuer other than")]
     [InlineData("{0}/realm", "file:///keys", "its jwks_uri is missing, or is not a remote https address")]
     public async Task Discovery_finds_the_keys_of_the_configured_issuer_only(string namedIssuer, string namedKeys, string? problem)
     {
@@ -273,7 +273,7 @@ public sealed class TokenTests : IDisposable
 
         Assert.Equal(KeysOf(Key), await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken));
         var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken));
-        Assert.Equal("it answers 302", refusal.Message);
+        Assert.Equal("the server returned HTTP 302", refusal.Message);
     }
 
     private (SaslAuthenticator Login, ClientIdentity Client) NewLogin()

@@ -102,7 +102,7 @@ public sealed class TransactionApiTests : IAsyncLifetime
         await producer.UntilAsync(TransactionStatus.CompleteAbort);
 
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await producer.TryProduceAsync("a", "late", 11));
-        Assert.True(_cluster.Nodes.Log.Says("The transaction of tx is aborted: its producer did not end it within 1 ms"));
+        Assert.True(_cluster.Nodes.Log.Says("Aborting the transaction of tx: it timed out after 1 ms"));
         Assert.Equal(ErrorCode.InvalidTransactionTimeout, await _cluster.ErrorAsync<InitProducerIdResponse>(Init(producer.Id, producer.Identity, LongMs + 1), 5));
         await producer.InitAsync();
         await producer.SendAsync("a", "again");

@@ -3,7 +3,6 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.AdminApi.Shapes;
-using RaftLog.Server.Handlers;
 
 namespace RaftLog.Server.AdminApi.Asking;
 
@@ -16,7 +15,7 @@ internal static class Leaders
     /// <summary>Returns the last known leader, or <c>NodeId.None</c> if it is fenced or unknown.</summary>
     internal static NodeId Of(ApiRequest request, RaftGroupId group)
     {
-        var leader = Leadership.Of(request.Services.Handlers, request.Image, group).Leader;
+        var leader = request.Services.Handlers.Leadership.Of(request.Image, group).Leader;
         return request.Image.TryGetBroker(leader, out var broker) && !broker.IsFenced ? leader : NodeId.None;
     }
 

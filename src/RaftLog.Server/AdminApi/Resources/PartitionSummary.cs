@@ -37,8 +37,8 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
     private static PartitionSummary Of(ApiRequest request, TopicImage topic, PartitionImage partition)
     {
         var (services, image) = (request.Services.Handlers, request.Image);
-        var view = PartitionView.Of(services, image, topic, partition, listener: null, MetadataVersion);
-        var isLed = view.Error == ErrorCode.None && !Leadership.IsOutOfReach(services, image, topic, partition);
+        var view = PartitionView.Of(services.Leadership, image, topic, partition, listener: null, MetadataVersion);
+        var isLed = view.Error == ErrorCode.None && !services.Leadership.IsOutOfReach(image, topic, partition);
         return new PartitionSummary(topic, partition, isLed ? view.LeaderId : null, view);
     }
 }

@@ -166,9 +166,9 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
 
     public bool TryRun(IThreadPoolWorkItem work) => false;
 
-    public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
+    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
 
-    public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
     {
         // The bits of authorized-operations fields are no permission anything depends on.
         Asking = context.Client;

@@ -195,14 +195,14 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         public bool HasRules => true;
 
-        public bool Allows(RequestContext context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal)
+        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal)
         {
             var isAllowed = Inner!.Allows(context, operation, resource, name, onRefusal); // set before anybody asks
             Asked(operation).TrySetResult();
             return isAllowed;
         }
 
-        public bool AllowsSome(RequestContext context, AclOperation operation, AclResource resource) => Inner!.AllowsSome(context, operation, resource); // as above
+        public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Inner!.AllowsSome(context, operation, resource); // as above
 
         internal Task AskedAsync(AclOperation operation) => Asked(operation).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
