@@ -17,14 +17,14 @@ const fontLicenses = {
 };
 
 export default defineConfig({
-    // Relative addresses, so that the console also works below a path of a reverse proxy.
+    // Relative URLs, so that the console also works under a reverse proxy's path prefix.
     base: './',
     plugins: [fontLicenses],
     build: {
         outDir: '../RaftLog.Server/Console/dist',
         emptyOutDir: true,
         target: ['chrome123', 'firefox128', 'safari17.5'],
-        // The content security policy allows no data: addresses.
+        // The content security policy forbids data: URLs.
         assetsInlineLimit: 0,
         modulePreload: { polyfill: false },
         license: { fileName: licenses },

@@ -1,8 +1,8 @@
 const patienceMs = 20_000;
 
-/** Why a request failed, in the broker's words if it has answered. */
+/** A failed request, with the broker's error message if there was a response. */
 export class Problem extends Error {
-    /** @param status That of HTTP; 0 without an answer. */
+    /** @param status The HTTP status, or 0 if there was no response. */
     constructor(
         readonly status: number,
         detail: string,
@@ -30,9 +30,9 @@ export function post<T>(path: string, body: object): Promise<T> {
     return send(path, request, `The broker did not answer.${doubt}`);
 }
 
-/** Rejects with a {@link Problem}, and with nothing else. */
+/** Rejects only with a {@link Problem}. */
 async function send<T>(path: string, request: RequestInit, silence: string): Promise<T> {
-    // Not against the document's address: that may have a user and a password in it, which fetch refuses.
+    // Do not resolve against the document's URL: it may contain credentials, which fetch rejects.
     const response = await fetch(new URL(`api/v1/${path}`, location.origin + location.pathname), request).catch(() => {
         throw new Problem(0, silence);
     });
@@ -42,7 +42,7 @@ async function send<T>(path: string, request: RequestInit, silence: string): Pro
     return body;
 }
 
-/** For what does not come from the API itself, but from the guard of the admin endpoint or from a proxy. */
+/** Describes errors that come from the admin endpoint's access control or a proxy, rather than from the API. */
 function wordsFor(status: number): string {
     if (status === 401) return 'Load this page again to log in.';
     if (status === 403) return 'Looking takes the permission Describe on the cluster, and changing something takes Alter.';

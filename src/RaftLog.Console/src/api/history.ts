@@ -3,10 +3,10 @@ import { sum } from '../text/format';
 
 const keptMs = 10 * 60_000;
 
-/** Samples further apart than this have a gap between them: the tab was hidden, or the broker away. */
+/** Samples further apart than this are drawn with a gap: the tab was hidden, or the broker was unreachable. */
 const gapMs = 30_000;
 
-/** What this page has seen of some values in the last ten minutes. The broker keeps no history. */
+/** The samples that this page collected in the last ten minutes. The broker keeps no history. */
 export class History<Name extends string> {
     #samples: { time: number; values?: Record<Name, number | null> }[] = [];
 
@@ -30,7 +30,7 @@ export type Rates = History<'bytesIn' | 'bytesOut' | 'recordsIn' | 'produceMs' |
 
 type Interval = readonly [before: Traffic, after: Traffic];
 
-/** Makes rates and mean times out of the brokers' counters, for each broker and for all together. */
+/** Computes rates and mean latencies from the brokers' counters, per broker and for the cluster. */
 export class TrafficHistory {
     readonly cluster: Rates = new History();
     readonly #brokers = new Map<number, Rates>();
@@ -44,7 +44,7 @@ export class TrafficHistory {
 
     add(counters: readonly Traffic[]): void {
         const intervals = counters.flatMap((after): Interval[] => {
-            // The counters of a broker that was started again have begun at zero.
+            // A broker restart resets its counters.
             const before = this.#previous.find((one) => one.broker === after.broker && one.startedAt === after.startedAt);
             return before && after.time > before.time && after.time - before.time <= gapMs ? [[before, after]] : [];
         });

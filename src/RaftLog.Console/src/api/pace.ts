@@ -1,26 +1,26 @@
 /**
- * Pauses, in milliseconds, for answers that take the brokers a look at everything of a kind. They grow with what is looked at, so that
- * an open page costs a broker less than 1 % of a core. `tests/console/run.sh BROKER cpu` measures that.
+ * Poll intervals in milliseconds for requests that scan all partitions or groups. They grow with the cluster, so that an open page
+ * costs a broker less than 1 % of a core. `tests/console/run.sh BROKER cpu` measures the cost.
  */
 
 let partitions = 0;
 
-/** The frame knows the cluster's size on every page. */
+/** Called by the app shell, which polls the cluster's size on every page. */
 export function notePartitions(count: number): void {
     partitions = count;
 }
 
 export const pace = {
-    /** Health and the charts, on every page. They are to be recent in a cluster of any size. */
+    /** Health and charts, on every page. Capped so that they stay current in a cluster of any size. */
     overview: () => Math.min(10_000, 5 * partitions),
-    /** Each broker looks at its replicas, and sends sums. */
+    /** Each broker scans its replicas and returns totals. */
     sums: () => 8 * partitions,
-    /** Each broker sends the figures of all its replicas, or of those of so many partitions. */
+    /** Each broker returns replica statistics for `count` partitions. */
     replicas: (count = partitions) => 25 * count,
-    /** Coordinators look at the names and states of so many groups. */
+    /** Coordinators scan the names and states of `count` groups. */
     groups: (count: number) => count / 3,
-    /** And at their offsets, and leaders tell where those partitions end. */
+    /** Coordinators also scan the groups' offsets, and leaders return the end offsets. */
     lags: (count: number) => 2 * count,
-    /** There is a fetch for each partition, and whole batches are read, however few of their records are shown. */
+    /** One fetch per partition. Whole batches are read, even if few of their records are shown. */
     records: (count: number, bytes: number) => 200 * count + bytes / 500,
 };

@@ -5,30 +5,30 @@ const pauseMinMs = 2000;
 const pauseMaxMs = 30_000;
 const versionLookMs = 250;
 
-/** An answer that takes long twice in a row is asked for less often, so that an open page adds little to a busy broker's work. */
+/** After two slow responses in a row, the interval grows to this multiple of the latency, to spare a busy broker. */
 const pausePerAnswer = 20;
 const earnedMaxMs = 10_000;
 
-/** A request that is not wanted any more may end by itself within this time, which keeps its connection for the next key that is typed. */
+/** An obsolete request gets this long to finish before it is aborted, so that the next keystroke can reuse its connection. */
 const graceMs = 250;
 
 export interface PollOptions<T> {
-    /** The shortest pause after this answer. */
+    /** The minimum interval after this response. */
     readonly pauseMs?: (value: T) => number;
-    /** Whether to ask again after an answer. After a broker that was away it always is. */
+    /** Whether to poll again after a response. Retriable errors are always retried. */
     readonly repeats?: () => boolean;
-    /** Tells from elsewhere that the answer may have changed. While it is what it was before the last request, none follows. */
+    /** A change indicator from another source. Polling is skipped while it has the same value as before the last request. */
     readonly version?: () => string | undefined;
     readonly answered?: (value: T) => void;
 }
 
-/** Keeps one answer of the API fresh for a view: one request at a time, and none while the view is gone or its tab is hidden. */
+/** Polls one API path for a view: one request at a time, and none while the view is disconnected or its tab is hidden. */
 export class Poll<T> implements ReactiveController {
-    /** The newest answer. It outlasts a broker that is away, but not a refusal. */
+    /** The latest response. It is kept after a retriable error, and cleared after any other error. */
     value?: T;
-    /** When that came. */
+    /** The time at which `value` arrived. */
     at = 0;
-    /** What became of the newest request, if it failed. */
+    /** The error of the latest request, if it failed. */
     problem?: Problem;
 
     #wanted?: string;
@@ -38,7 +38,7 @@ export class Poll<T> implements ReactiveController {
     #timer?: number;
     #tookMs = 0;
 
-    /** @param path Below `api/v1/`. It is asked before each drawing of the view, and nothing is loaded while it is undefined. */
+    /** @param path Relative to `api/v1/`. Evaluated before each render; nothing is loaded while it returns undefined. */
     constructor(
         private readonly host: ReactiveElement,
         private readonly path: () => string | undefined,
@@ -47,7 +47,7 @@ export class Poll<T> implements ReactiveController {
         host.addController(this);
     }
 
-    /** The value is still that of another search, order or page. It stays meanwhile, so that typing does not make the view flicker. */
+    /** True while the value belongs to a previous search, sort order or page. It stays visible to avoid flicker while typing. */
     get isOutdated(): boolean {
         return this.#answered !== this.#wanted;
     }
@@ -89,7 +89,7 @@ export class Poll<T> implements ReactiveController {
         if (path !== this.#wanted) return this.refresh();
 
         this.#stop();
-        // The user has begun to read meanwhile, and what they look at is not to be taken away.
+        // Polling was paused while the request was in flight. Do not replace the data that the user is reading.
         if (isRepeat && !this.#goesOn) return;
         this.#take(answer);
         this.#version = answer instanceof Problem ? undefined : version;
@@ -101,7 +101,7 @@ export class Poll<T> implements ReactiveController {
         this.host.requestUpdate();
     }
 
-    /** A wrong password is not tried again and again: that would count as guessing. */
+    /** Failed authentication is not retried, because the broker would treat that as password guessing. */
     get #goesOn(): boolean {
         if (this.#wanted === undefined || this.problem?.status === 401) return false;
         return (this.options.repeats?.() ?? true) || (this.problem?.isPassing ?? this.isOutdated);

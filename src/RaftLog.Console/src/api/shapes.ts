@@ -1,11 +1,11 @@
-/** The answers of `api/v1`, as far as the console reads them. What the broker does not know is null. */
+/** The `api/v1` response fields that the console reads. Unknown values are null. */
 
 /** An offset, an index or a record's timestamp: 64 bits, which JavaScript's numbers cannot hold. */
 export type Long = string;
 
 export type Severity = 'info' | 'warning' | 'error';
 
-/** An answer that is gathered from several brokers, and says what it lacks. */
+/** A response collected from several brokers, with a list of the missing data. */
 export interface Gathered {
     missing: { broker: number | null; reason: string }[];
 }

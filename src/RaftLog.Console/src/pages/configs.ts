@@ -27,7 +27,7 @@ const configs: Table<Config> = {
     empty: empty('No config matches'),
 };
 
-/** The configs of a topic or a broker, each with where its value comes from. Those that somebody has set come first. */
+/** The configs of a topic or a broker, with their sources. Non-default configs come first. */
 @customElement('rl-configs')
 export class Configs extends Page {
     /** The topic's or the broker's path in the API. */

@@ -10,7 +10,7 @@ import { parameter } from '../shell/route';
 import { visible } from '../text/decode';
 import { ago, timeOfDay, timestamp, words } from '../text/format';
 
-/** Without a kind the API leaves out the routine. */
+/** Without a kind, the API omits routine events. */
 const kinds: Options = [
     ['', 'Notable'],
     ...['election', 'cluster', 'topic', 'group', 'storage', 'audit', 'other'].map((kind) => [kind, words(kind)] as const),
@@ -56,7 +56,7 @@ export class EventsPage extends Page {
     }
 }
 
-/** A few events for a card of another page. */
+/** Renders a short event list for a card on another page. */
 export function timeline(items: readonly ClusterEvent[], none = 'Nothing has happened since the brokers were started.') {
     if (items.length === 0) return html`<p class="empty">${none}</p>`;
     return html`

@@ -9,13 +9,13 @@ import { Dialog } from '../parts/dialog';
 import { visible } from '../text/decode';
 import { duration } from '../text/format';
 
-/** Asks why something is as it is. The brokers watch themselves for seconds to say that, so it is asked when the user wants it, and never again by itself. */
+/** Shows a diagnosis from the explain API. Sampling takes seconds, so it runs only on demand and is never polled. */
 @customElement('rl-explain')
 export class ExplainDialog extends Dialog {
-    /** Undefined while the brokers watch. */
+    /** Undefined while the brokers are sampling. */
     @state() private outcome?: Explanation | Problem;
 
-    /** @param subject Its path below `api/v1/explain/`, in parts. */
+    /** @param subject The path segments after `api/v1/explain/`. */
     constructor(
         private readonly heading: string,
         private readonly subject: readonly (string | number)[],

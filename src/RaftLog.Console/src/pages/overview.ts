@@ -25,10 +25,10 @@ const verdicts = { healthy: ['good', 'healthy'], degraded: ['warn', 'degraded'],
 
 const cardRows = 5;
 
-/** For answers that take a look at every topic or group. */
+/** The minimum interval for requests that scan every topic or group. */
 const seldomMs = 15_000;
 
-/** The cards share what one page may cost, so each wishes for twice the pause of the page that it is a glimpse of. */
+/** The cards share one page's CPU budget, so each polls half as often as the page that it summarizes. */
 const aside = (leastMs: number, ownPageMs: number) => Math.max(leastMs, 2 * ownPageMs);
 
 @customElement('rl-overview')
@@ -46,7 +46,7 @@ export class OverviewPage extends Page {
     });
     #seen?: string;
 
-    /** The first topics and records, and a broker that goes, are shown at once in what is asked for seldom. Other counts may change all the time. */
+    /** Refreshes the slow polls when the first topics or records appear, or a broker goes up or down. Other counts change too often. */
     protected override willUpdate(): void {
         const { counts, traffic } = this.cluster.overview.value ?? {};
         const seen = counts && [counts.brokersUp, Math.min(counts.topics, cardRows), traffic?.some((one) => one.recordsIn > 0)].join();
@@ -103,7 +103,7 @@ export class OverviewPage extends Page {
     }
 }
 
-/** A list's table with a few of its columns, in the order that the rows have. */
+/** Reduces a table to the given columns, and disables sorting. */
 function brief<T extends { columns: readonly { title: string }[] }>(whole: T, ...titles: string[]): T {
     return { ...whole, sort: undefined, columns: whole.columns.filter((column) => titles.includes(column.title)) };
 }

@@ -5,10 +5,7 @@ import '../parts/chart';
 import type { Line } from '../parts/chart';
 import { bytes, compact, duration } from '../text/format';
 
-/**
- * The charts of one broker, or of all.
- * @param more Stands beside the title of the latency.
- */
+/** Renders the charts of one broker or of the cluster. `more` is shown next to the latency chart's title. */
 export function trafficCharts(rates: Rates, more?: unknown) {
     const line = (name: string, of: Parameters<Rates['valuesOf']>[0]): Line => ({ name, values: rates.valuesOf(of) });
     const chart = (title: string, aside: unknown, steps: string, format: (value: number) => string, ...lines: Line[]) =>

@@ -1,4 +1,4 @@
-/** How a view shows an answer that is late, lacks something, or is a refusal. */
+/** Renders the loading, stale, partial and error states of a response. */
 
 import { html, nothing } from 'lit';
 import type { Problem } from '../api/client';
@@ -10,13 +10,13 @@ import { empty, notice } from './blocks';
 
 const reasonsMax = 3;
 
-/** What `content` makes of the newest answer, or why there is none. */
+/** Renders the latest response with `content`, or else the loading or error state. */
 export function answer<T>(poll: Poll<T>, content: (value: T) => unknown) {
     if (poll.value !== undefined) return content(poll.value);
     return poll.problem ? empty(titleOf(poll.problem), visible(poll.problem.message)) : html`<p class="loading">Loading…</p>`;
 }
 
-/** What the reader has to know about these answers: that they are old, or partial. That the broker is away, the frame says. */
+/** Warns about stale or partial responses. The app shell reports an unreachable broker. */
 export function caveats(...polls: Pick<Poll<Partial<Gathered>>, 'value' | 'at' | 'problem'>[]) {
     const failed = polls.find((poll) => poll.value && poll.problem?.status);
     const reasons = [...new Set(polls.flatMap((poll) => poll.value?.missing?.map((gap) => gap.reason) ?? []))];

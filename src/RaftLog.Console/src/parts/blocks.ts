@@ -1,4 +1,4 @@
-/** The small things that pages are made of. */
+/** Small UI components shared by the pages. */
 
 import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
@@ -38,7 +38,7 @@ export function figures(...items: (readonly [name: string, value: unknown, note?
     `;
 }
 
-/** A coloured dot and a word, since not everybody sees colours. */
+/** A coloured dot with a label, so that the state does not depend on colour vision. */
 export function status(tone: Tone, text: string) {
     return html`<span class="state ${tone}">${text}</span>`;
 }
@@ -82,7 +82,7 @@ export function notice(tone: Tone, content: unknown) {
     `;
 }
 
-/** Says why there is nothing here, and what to type to change that. */
+/** An empty state, optionally with a suggested command. */
 export function empty(title: string, text?: unknown, command?: string) {
     return html`
         <div class="empty">
@@ -97,7 +97,7 @@ export function commandLine(command: string) {
     return html`<rl-command .text=${command}></rl-command>`;
 }
 
-/** The box of the parameter `q`. */
+/** A search box bound to the URL parameter `q`. */
 export function filterBox(label: string) {
     return html`
         <input
@@ -123,7 +123,7 @@ export function options(all: Options, chosen?: string) {
     return all.map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${text}</option>`);
 }
 
-/** A list to choose a parameter of the view from. The parameters in `resets` lose their meaning with another choice. */
+/** A drop-down bound to a URL parameter. Changing it also applies `resets`, which clears dependent parameters. */
 export function choice(label: string, name: string, all: Options, resets: Query = { page: null }) {
     const change = (event: Event) => refine({ ...resets, [name]: valueOf(event) });
     return html`

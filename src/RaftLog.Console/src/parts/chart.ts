@@ -8,7 +8,7 @@ import { View } from './view';
 
 export interface Line {
     readonly name: string;
-    /** One for each time; null leaves a gap. */
+    /** One value per timestamp; null leaves a gap. */
     readonly values: readonly (number | null)[];
 }
 
@@ -17,11 +17,11 @@ const spanMinMs = 60_000;
 const powersOfTwo = Array.from({ length: 50 }, (_, exponent) => 2 ** exponent);
 const wholeSteps = Array.from({ length: 15 }, (_, exponent) => [1, 2, 5].map((step) => step * 10 ** exponent)).flat();
 
-/** One or two lines over time. The legend has the newest values, or those under the pointer; arrow keys move that, too. */
+/** A time series chart of one or two lines. The legend shows the latest values, or those selected by pointer or arrow keys. */
 @customElement('rl-chart')
 export class Chart extends View {
     @property() label = '';
-    /** Which values get a grid line. */
+    /** The spacing of the grid lines. */
     @property() steps: 'any' | 'whole' | 'bytes' = 'any';
     @property({ attribute: false }) times: readonly number[] = [];
     @property({ attribute: false }) lines: readonly Line[] = [];
@@ -135,7 +135,7 @@ export class Chart extends View {
         return { width: this.frame.clientWidth, height: this.frame.clientHeight };
     }
 
-    /** A canvas knows neither variables nor `light-dark()`, so the browser is asked what they come to. */
+    /** A canvas supports neither CSS variables nor `light-dark()`, so use the computed colour. */
     private colour(name: string): string {
         this.frame.style.color = `var(--${name})`;
         return getComputedStyle(this.frame).color;

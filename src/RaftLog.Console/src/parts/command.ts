@@ -7,14 +7,14 @@ import { View } from './view';
 const serverChanged = 'rl-server';
 let server: string | null = null;
 
-/** The frame learns on every page where Kafka's clients reach this cluster. */
+/** Called by the app shell, which polls the cluster's bootstrap server on every page. */
 export function noteServer(address: string | null): void {
     if (address === server) return;
     server = address;
     dispatchEvent(new Event(serverChanged));
 }
 
-/** A command, or advice that ends with one, naming this cluster: pasted without that, it would go to that of the user's profile. */
+/** Adds `-b` to a command, or to advice that ends with one. Otherwise the command would target the cluster in the user's profile. */
 export function leadHere(text: string): string {
     const address = server && (/^[\w.:-]+$/.test(server) ? server : `'${server.replaceAll("'", '')}'`);
     return address ? text.replace(/(?<=^|[|:] )raftlog /, (program) => `${program}-b ${address} `) : text;

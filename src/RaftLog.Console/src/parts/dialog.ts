@@ -7,7 +7,7 @@ import { View } from './view';
 
 /** A modal dialog that exists while it is open. The browser keeps the focus inside, closes it on Escape, and gives the focus back. */
 export abstract class Dialog extends View {
-    /** Opens it, and resolves when it has been closed. */
+    /** Opens the dialog, and resolves when it is closed. */
     show(): Promise<void> {
         document.body.append(this);
         return new Promise((closed) => this.addEventListener('close', () => closed(this.remove()), { capture: true }));
@@ -24,8 +24,8 @@ export abstract class Dialog extends View {
 }
 
 /**
- * A dialog that changes something. It stays open with what was typed when that fails, and says why. What was sent cannot be called back, so
- * it cannot be cancelled until the answer is there.
+ * A dialog that submits a change. On failure it stays open, keeps the input and shows the error. It cannot be cancelled while the
+ * request is in flight, because the request cannot be undone.
  */
 export abstract class FormDialog extends Dialog {
     @state() protected failure = '';
@@ -42,15 +42,15 @@ export abstract class FormDialog extends Dialog {
 
     protected abstract fields(): unknown;
 
-    /** Throws a {@link Problem} to say what is wrong. */
+    /** Throws a {@link Problem} to show an error. */
     protected abstract submit(): Promise<void>;
 
-    /** What is in the control of this name. */
+    /** Returns the value of the named form control. */
     protected entered(name: string): string {
         return this.querySelector<HTMLInputElement>(`[name=${name}]`)?.value ?? '';
     }
 
-    /** The lines of a control, as `name=value`. */
+    /** Parses the lines of a form control as `name=value` pairs. */
     protected pairs(name: string): [string, string][] {
         return this.entered(name)
             .split('\n')

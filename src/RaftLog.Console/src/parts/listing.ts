@@ -10,13 +10,13 @@ import { pager, pageSize, table, type Table } from './table';
 import type { View } from './view';
 
 export interface ListingOptions<Answer> extends PollOptions<Answer> {
-    /** How many rows a window has room for. The first answer's others are made after these have been shown. */
+    /** The number of rows that fit in a window. The first response's other rows are rendered after these are painted. */
     readonly rowsInSight?: number;
 }
 
-/** A list that the broker searches, sorts and cuts into pages, as the parameters `q`, `sort` and `page` of the view say. */
+/** A list that the broker filters, sorts and paginates according to the URL parameters `q`, `sort` and `page`. */
 export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<Answer> {
-    /** The API's tokens lead forward only. Who came by a link goes back to the first page. */
+    /** Page tokens only lead forward. After opening a link to a later page, Previous returns to the first page. */
     readonly #previous = new Map<string, string>();
     readonly #rowsInSight: number;
     readonly #firstRows: FirstShown;
@@ -34,7 +34,7 @@ export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<A
         this.#firstRows = new FirstShown(view, () => this.value !== undefined);
     }
 
-    /** @param summary What stands beside the buttons; by default how many of `noun` there are. Who gives it also says that nothing matches. */
+    /** @param summary The pager's text; by default the item count. If it is set, the caller also supplies the "no matches" state. */
     show(noun: string, of: Table<Row>, summary?: string) {
         const excuse = parameter('page') ? `No more ${noun}s` : parameter('q') && `No ${noun} matches`;
         const none = excuse && !summary ? empty(excuse) : of.empty;

@@ -3,7 +3,7 @@ import { href } from '../shell/route';
 import { visible } from '../text/decode';
 import { View } from './view';
 
-/** A view that depends on the address, and is drawn again when that changes. */
+/** A view that renders again when the URL changes. */
 export abstract class Page extends View {
     override connectedCallback(): void {
         super.connectedCallback();
@@ -25,7 +25,7 @@ export function heading(title: string, extras: { up?: string; beside?: unknown; 
     `;
 }
 
-/** Links to the parts of a page below `path`. The first one has no name in the address. */
+/** Links to a page's tabs under `path`. The first tab has no URL segment. */
 export function tabs(path: readonly string[], current: string, titles: readonly string[]) {
     return html`
         <nav class="tabs" aria-label="Parts of this page">

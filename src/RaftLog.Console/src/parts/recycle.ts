@@ -3,7 +3,7 @@ import { Directive, directive } from 'lit/directive.js';
 import { repeat } from 'lit/directives/repeat.js';
 
 class Recycle extends Directive {
-    /** What `repeat` knows the elements of each item by. */
+    /** Maps each item's key to the key that `repeat` uses for its elements. */
     #places = new Map<unknown, symbol>();
     #hasFocus = false;
 
@@ -21,7 +21,7 @@ class Recycle extends Directive {
 }
 
 /**
- * Like Lit's `repeat`, but a new item takes over the elements of one that has gone. That spares the browser more than half of its work for
- * another page of a table. Not while the focus is among them: it would pass to another item, or be lost as elements are moved.
+ * Like Lit's `repeat`, but a new item reuses the elements of a removed item, which more than halves the cost of paging a table.
+ * Reuse is disabled while the list has the focus, which would otherwise jump to another item or be lost.
  */
 export const recycle = directive(Recycle) as Recycle['render'];

@@ -1,11 +1,11 @@
 import type { ReactiveController } from 'lit';
 import type { View } from './view';
 
-/** Knows whether the user has been shown what comes first in a view. What would hold that up, in the browser or the brokers, waits for it. */
+/** Tracks whether a view's primary content has been painted, so that secondary rendering and requests can wait for it. */
 export class FirstShown implements ReactiveController {
     isShown = false;
 
-    /** @param isDrawn Is asked after each drawing of the view. */
+    /** @param isDrawn Evaluated after each render of the view. */
     constructor(
         private readonly view: View,
         private readonly isDrawn: () => boolean,
@@ -13,7 +13,7 @@ export class FirstShown implements ReactiveController {
         view.addController(this);
     }
 
-    /** For a poll that begins then. */
+    /** Returns a path function for a poll that starts after the first paint. */
     thenAsk(path: string): () => string | undefined {
         return () => (this.isShown ? path : undefined);
     }

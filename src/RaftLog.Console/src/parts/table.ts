@@ -9,9 +9,9 @@ export interface Column<Row> {
     readonly cell: (row: Row) => unknown;
     /** The value of the parameter `sort` that orders by this column. */
     readonly sort?: string;
-    /** What {@link pagedTable} then compares. */
+    /** The sort value that {@link pagedTable} compares. */
     readonly order?: (row: Row) => string | number | null;
-    /** `number` is set to the right, `fill` takes the spare width, and `minor` is left out of a small window. */
+    /** CSS classes: `number` aligns right, `fill` takes the spare width, and `minor` is hidden in a small window. */
     readonly look?: string;
 }
 
@@ -19,13 +19,13 @@ export interface Table<Row> {
     readonly label: string;
     readonly columns: readonly Column<Row>[];
     readonly key: (row: Row) => unknown;
-    /** The order until the user chooses one, after a minus for descending. Without it the user has no choice. */
+    /** The default sort key, prefixed with a minus for descending order. If omitted, the table is not sortable. */
     readonly sort?: string;
-    /** Goes before the parameters `sort` and `page`, where a page has several tables. */
+    /** A prefix for the URL parameters `sort` and `page`, for pages with several tables. */
     readonly prefix?: string;
-    /** Stands in place of a table without rows. */
+    /** Shown instead of the table if there are no rows. */
     readonly empty?: unknown;
-    /** What is unfolded below a row, if anything. */
+    /** The expanded content below a row, if any. */
     readonly below?: (row: Row) => unknown;
 }
 
@@ -33,7 +33,7 @@ export const pageSize = 50;
 
 const collator = new Intl.Collator('en', { numeric: true });
 
-/** These rows, in this order. */
+/** Renders the rows in the given order. */
 export function table<Row>(of: Table<Row>, rows: readonly Row[]) {
     if (rows.length === 0) return of.empty;
     return html`
@@ -48,7 +48,7 @@ export function table<Row>(of: Table<Row>, rows: readonly Row[]) {
     `;
 }
 
-/** Sorts rows that the broker gives all at once, and shows a page of them. */
+/** Sorts and paginates rows in the browser. */
 export function pagedTable<Row>(of: Table<Row>, rows: readonly Row[]) {
     const name = `${of.prefix ?? ''}page`;
     const pages = Math.ceil(rows.length / pageSize);
@@ -60,7 +60,7 @@ export function pagedTable<Row>(of: Table<Row>, rows: readonly Row[]) {
     return [table(of, shown), pages > 1 ? pager(summary, { Previous: turn(page - 1), Next: turn(page + 1) }) : nothing];
 }
 
-/** @param turns Buttons by their texts. One without a function stays in reach of the keyboard, whose focus it may have. */
+/** @param turns Click handlers by button label. A button without a handler stays focusable, since it may have the focus. */
 export function pager(summary: string, turns: Record<string, (() => void) | undefined>) {
     const buttons = Object.entries(turns).map(
         ([text, turn]) => html`<button type="button" class="plain" aria-disabled=${!turn} @click=${turn}>${text}</button>`,
@@ -82,7 +82,7 @@ function sortOf({ sort, prefix = '' }: Pick<Table<never>, 'sort' | 'prefix'>): s
     return parameter(`${prefix}sort`) || (sort ?? '');
 }
 
-/** What is not known comes last, in either direction. */
+/** Unknown values sort last in both directions. */
 function sorted<Row>(of: Table<Row>, rows: readonly Row[]): readonly Row[] {
     const sort = sortOf(of);
     const order = of.columns.find((column) => column.sort === sort.replace(/^-/, ''))?.order;
@@ -100,7 +100,7 @@ function head<Row>(of: Table<Row>, { title, sort, look = '' }: Column<Row>) {
     const { prefix = '' } = of;
     const direction = { [sort]: 'ascending', [`-${sort}`]: 'descending' }[sortOf(of)];
 
-    // Of numbers the largest are of most interest.
+    // Numeric columns sort in descending order first.
     const descends = direction ? direction === 'ascending' : look.includes('number');
     const choose = () => refine({ [`${prefix}sort`]: descends ? `-${sort}` : sort, [`${prefix}page`]: null });
     return html`

@@ -1,6 +1,6 @@
 import { LitElement } from 'lit';
 
-/** An element of the console. It has no shadow root: one style sheet serves all, and labels find their controls. */
+/** The base class of console elements. It has no shadow root, so one style sheet applies everywhere and labels find their controls. */
 export abstract class View extends LitElement {
     #presence = new AbortController();
 
@@ -18,12 +18,12 @@ export abstract class View extends LitElement {
         this.#presence.abort();
     }
 
-    /** Is aborted when this element leaves the page. */
+    /** Aborted when this element is removed from the page. */
     protected get presence(): AbortSignal {
         return this.#presence.signal;
     }
 
-    /** For work that is not to hold up what can be shown already. A hidden tab has no frames, so there it waits. */
+    /** Defers work until after the next paint. In a hidden tab, the work waits until the tab is visible. */
     afterFrame(work: () => void): void {
         const { presence } = this;
         requestAnimationFrame(() => setTimeout(() => presence.aborted || work()));

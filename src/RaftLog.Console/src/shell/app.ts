@@ -17,10 +17,10 @@ import { currentRoute, href } from './route';
 import { pageAt, sections, type Section } from './sections';
 import { isDark, themeChanged, toggleTheme } from './theme';
 
-/** A rate takes two answers, so the second one is asked for early. */
+/** A rate needs two samples, so the second is requested early. */
 const secondLookMs = 500;
 
-/** The frame: navigation, the cluster's health, and the page that the address names. */
+/** The app shell: navigation, cluster health and the current route's page. */
 @customElement('rl-app')
 export class App extends View {
     @state() private route = currentRoute();
@@ -87,7 +87,7 @@ export class App extends View {
             .filter(Boolean)
             .join(' · ');
 
-        // As after a load: screen readers and the Tab key go on at the new page.
+        // Move the focus to the new page, as a page load does, for screen readers and the Tab key.
         const before: typeof this.route | undefined = changed.get('route');
         if (!before || href(before.path.slice(0, 2)) === href(this.route.path.slice(0, 2))) return;
         this.main.focus({ preventScroll: true });

@@ -14,7 +14,7 @@ interface Target {
     readonly path: readonly [Icon, ...string[]];
 }
 
-/** Of topics and of groups. The brokers find names in the order of the alphabet, so more are asked for than are shown. */
+/** Limits for topics and for groups. Brokers return matches alphabetically, so extra matches are requested for ranking. */
 const [askedMax, shownMax] = [50, 6];
 
 /** Goes to a page, a topic or a group by a part of its name. */
@@ -65,7 +65,7 @@ export class Palette extends Dialog {
         });
     }
 
-    /** A name that is typed in full comes first, and then those that begin so. */
+    /** Ranks exact matches first, then prefix matches. */
     private targets(): Target[] {
         const pages = sections.map(({ name, title }): Target => ({ text: title, kind: 'Page', path: [name] }));
         if (!this.typed) return pages;

@@ -1,4 +1,4 @@
-/** Where the user is. All that a view depends on is in the address, so that a link to it shows the same. */
+/** Routing. All view state is in the URL, so a link reproduces the view. */
 export interface Route {
     readonly path: readonly string[];
     readonly query: URLSearchParams;
@@ -6,13 +6,13 @@ export interface Route {
 
 export type Query = Record<string, string | number | null | undefined>;
 
-/** A browser takes long to note an address, and refuses one that changes all the time. So it is told when the user pauses. */
+/** URL updates are debounced, because `history.replaceState` is slow and rate-limited. */
 const pauseMs = 300;
 
-/** The view's address, while the browser still has `shown`. */
+/** The pending URL update. The browser still displays `shown`. */
 let untold: { readonly address: string; readonly shown: string; readonly timer: number } | undefined;
 
-// Back from a link is to lead to the view as it was left.
+// Flush before following a link, so that Back restores the latest view state.
 addEventListener('click', (event) => (event.target as Element).closest('a') && tell(), { capture: true });
 
 export function currentRoute(): Route {
@@ -25,7 +25,7 @@ export function href(path: readonly string[], query: Query = {}): string {
     return `#/${path.map(encodeURIComponent).join('/')}${queryString(query)}`;
 }
 
-/** With its question mark, and without what is empty. */
+/** Builds a query string, including the question mark. Empty values are omitted. */
 export function queryString(query: Query): string {
     const given = Object.entries(query).filter(([, value]) => value != null && value !== '');
     return given.length === 0 ? '' : `?${new URLSearchParams(given.map(([name, value]) => [name, String(value)]))}`;
@@ -64,7 +64,7 @@ function unescaped(part: string): string {
     try {
         return decodeURIComponent(part);
     } catch {
-        // Typed by hand, with a percent sign that stands for itself.
+        // A hand-typed URL with a literal percent sign.
         return part;
     }
 }

@@ -16,10 +16,10 @@ import type { Icon } from '../parts/icons';
 import { heading } from '../parts/page';
 
 export interface Section {
-    /** The first part of its addresses, and its icon. */
+    /** The section's first URL segment and icon name. */
     readonly name: Icon;
     readonly title: string;
-    /** Leads here after `g`. */
+    /** The shortcut key, pressed after `g`. */
     readonly key: string;
 }
 
@@ -33,7 +33,7 @@ export const sections: readonly Section[] = [
     { name: 'events', title: 'Events', key: 'e' },
 ];
 
-/** Another topic, group or broker gets a new element, so that nothing of the one before is seen under its name. */
+/** Each topic, group or broker gets a new element, so that the previous page's data never appears under the new name. */
 export function pageAt([section = 'overview', name, tab = '']: readonly string[], cluster: Cluster) {
     switch (section) {
         case 'overview':

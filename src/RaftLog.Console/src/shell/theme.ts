@@ -1,7 +1,7 @@
 const key = 'raftlog.theme';
 const systemIsDark = matchMedia('(prefers-color-scheme: dark)');
 
-/** Is raised on `window`, for those who draw on a canvas. */
+/** Dispatched on `window`, so that charts can redraw their canvas. */
 export const themeChanged = 'themechange';
 
 export function isDark(): boolean {
@@ -14,7 +14,7 @@ export function restoreTheme(): void {
     withStorage((storage) => (document.documentElement.dataset.theme = storage.getItem(key) ?? ''));
 }
 
-/** Who comes back to the system's theme follows the system again. */
+/** Switching back to the system's theme clears the override. */
 export function toggleTheme(): void {
     const other = isDark() ? 'light' : 'dark';
     const chosen = isDark() === systemIsDark.matches ? other : '';
@@ -27,6 +27,6 @@ function withStorage(use: (storage: Storage) => void): void {
     try {
         use(localStorage);
     } catch {
-        // The browser keeps no data of sites: the choice lasts as long as the page.
+        // Local storage is disabled, so the choice lasts until the page is reloaded.
     }
 }

@@ -1,4 +1,4 @@
-/** Turns the bytes of a record into something to read, without changing what they say. */
+/** Formats record bytes for display without altering their content. */
 
 export type Format = 'json' | 'text' | 'hex';
 
@@ -10,7 +10,7 @@ export interface Token {
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Control characters, and those that are invisible or turn the text around them. Tabs and line ends are not among them. */
+/** Control, invisible and bidirectional characters, except tabs and line breaks. */
 const hidden = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g;
 const jsonToken = /"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],:]|[^\s{}[\],:"]+/g;
 const indentMax = 32;
@@ -22,7 +22,7 @@ export function fromBase64(encoded: string): Uint8Array {
     return data;
 }
 
-/** The richest format that shows these bytes truly. Where they were cut, their last character may be incomplete. */
+/** Picks the richest format that represents the bytes accurately. Truncated bytes may end in an incomplete character. */
 export function detect(data: Uint8Array, isCut = false): Format {
     let text: string;
     try {
@@ -38,7 +38,7 @@ export function asText(data: Uint8Array): string {
     return lenient.decode(data);
 }
 
-/** Spells out the characters that would hide, or rearrange their neighbours. */
+/** Escapes control, invisible and bidirectional characters. */
 export function visible(text: string): string {
     return text.replace(hidden, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
@@ -71,7 +71,7 @@ export function hex(data: Uint8Array): string {
     return Array.from(data, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
-/** Sixteen bytes a line: their position, their digits, and those that are ASCII. */
+/** Formats sixteen bytes per line: offset, hex digits and ASCII. */
 export function hexDump(data: Uint8Array): string {
     const lines = [];
     for (let start = 0; start < data.length; start += 16) {

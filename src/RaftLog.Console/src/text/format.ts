@@ -1,4 +1,4 @@
-/** Numbers and times as people read them. What is not known is a dash, and never a zero. */
+/** Formats numbers and times. An unknown value is shown as a dash, never as zero. */
 
 export const unknown = '–';
 
@@ -51,7 +51,7 @@ export function timestamp(given: number | string): string {
     return local.getUTCFullYear() <= 9999 && epochMs >= 0 ? local.toISOString().slice(0, -1).replace('T', ' ') : String(given);
 }
 
-/** As an input of the type `datetime-local` takes it. */
+/** Formats a time for a `datetime-local` input. */
 export function localTime(epochMs: number): string {
     return timestamp(epochMs).slice(0, 19).replace(' ', 'T');
 }

@@ -50,7 +50,7 @@ export class GroupPage extends Page {
         const group = this.#group.value;
         const explain = () => new ExplainDialog(`The lag of ${this.name}`, ['groups', this.name]).show();
         const actions = [
-            // Also while the group cannot be shown for want of a coordinator: that is one of the causes.
+            // Also offered while the coordinator is unavailable, which is one possible cause of lag.
             group || this.#group.problem?.isPassing ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
             group?.positions.length ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing,
         ];

@@ -19,7 +19,7 @@ const states: Options = [
 
 @customElement('rl-groups')
 export class GroupsPage extends Page {
-    /** With it, this is the part of a topic's page that has the groups which read it. */
+    /** If set, lists only the groups that consume this topic, as a tab of the topic's page. */
     @property() topic = '';
 
     readonly #groups = new Listing<GroupSummary>(
@@ -29,7 +29,7 @@ export class GroupsPage extends Page {
         { pauseMs: ({ total = 0 }) => this.pauseMs(total) },
     );
 
-    /** A filter leaves unknown how many groups were looked at. */
+    /** With a filter, the total does not reveal how many groups were scanned. */
     private pauseMs(total: number): number {
         const leastMs = this.topic ? 10_000 : parameter('q') || parameter('state') ? 5000 : 0;
         return Math.max(leastMs, parameter('sort').endsWith('lag') ? pace.lags(total) : pace.groups(total));

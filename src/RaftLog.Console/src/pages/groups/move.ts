@@ -16,7 +16,7 @@ const targets: Options = [
     ['shift', 'Back or forth by'],
 ];
 
-/** Between previews while something is in the way that passes, such as consumers that are being stopped. */
+/** The delay before retrying a preview that is temporarily blocked, for example by consumers that are still stopping. */
 const againMs = 2000;
 
 const changes: Table<OffsetMove['partitions'][number]> = {
@@ -29,10 +29,10 @@ const changes: Table<OffsetMove['partitions'][number]> = {
     ],
 };
 
-/** Moves a group's offsets in one topic. Nothing can be moved that the broker has not tried in a dry run, and the user seen. */
+/** Resets a group's offsets in one topic. The user must first see the result of a dry run. */
 @customElement('rl-move-offsets')
 export class MoveOffsetsDialog extends FormDialog {
-    /** What was done, once it has been. */
+    /** The confirmation message, set after a successful reset. */
     receipt = '';
 
     protected override readonly verb = 'Move';
@@ -79,7 +79,7 @@ export class MoveOffsetsDialog extends FormDialog {
         `;
     }
 
-    /** The preview's own offsets are sent: the end of a topic moves on while the user reads, and a shift that is tried again would be made twice. */
+    /** Sends the previewed offsets: the end offset may advance while the user reads, and a retried shift would apply twice. */
     protected override async submit(): Promise<void> {
         const { preview } = this;
         if (!preview) return;
@@ -106,7 +106,7 @@ export class MoveOffsetsDialog extends FormDialog {
         await this.look(turn);
     }
 
-    /** Of several previews under way only the last one counts. */
+    /** If several previews are in flight, only the latest is shown. */
     private async look(turn: number): Promise<void> {
         const counts = () => turn === this.#previews && this.isConnected;
         const again = () => setTimeout(() => counts() && this.look(turn), againMs);
@@ -124,7 +124,7 @@ export class MoveOffsetsDialog extends FormDialog {
         }
     }
 
-    /** Undefined while the user has more to say. */
+    /** Returns undefined while the form is incomplete. */
     private request(): object | undefined {
         const typed = this.entered('value').replace(/[\s,]/g, '');
         const needsValue = this.to !== 'start' && this.to !== 'end';
@@ -153,7 +153,7 @@ function change(before: string, after: string) {
 
 function effectOf({ partitions }: OffsetMove): string {
     const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
-    // Without an offset, a consumer's auto.offset.reset says whether it would have read them.
+    // Without a committed offset, auto.offset.reset decides whether the group would have read these records.
     const passed = sum(partitions, (one) => (one.before === null ? Number(BigInt(one.after) - BigInt(one.startOffset)) : 0));
     const effects = [
         skipped && `${plural(skipped, 'record')} will be skipped`,

@@ -20,13 +20,13 @@ const starts: Options = [
     ['offset', 'From an offset'],
 ];
 
-/** Of each key, value and header, for the list. A record that is opened is loaded in full. */
+/** The bytes loaded per key, value and header for the list. Opening a record loads more. */
 const glimpseBytes = 1024;
 
-/** What belongs to one page of records. */
+/** Clears the URL parameters that are specific to one page of records. */
 const turned = { page: null, open: null };
 
-/** A topic's records. The newest ones are followed live, but for while the user searches, pages or reads one. */
+/** Lists a topic's records. Follows the newest records live, except while the user searches, pages or views a record. */
 @customElement('rl-records')
 export class RecordBrowser extends Page {
     @property() topic = '';
@@ -40,7 +40,7 @@ export class RecordBrowser extends Page {
         version: () => this.extent,
     });
 
-    /** Reading wakes a partition's Raft group, and telling where it ends does not. So a quiet topic is not read again, unless a part was missing. */
+    /** A fetch wakes a quiesced Raft group; reporting offsets does not. So an idle topic is fetched again only if data was missing. */
     private get extent(): string | undefined {
         if (this.#records.value?.missing.length) return undefined;
         return this.partitions.map((one) => [one.startOffset, one.stableOffset, one.bytes]).join();
@@ -89,7 +89,7 @@ export class RecordBrowser extends Page {
         `;
     }
 
-    /** An offset means something in one partition only, which is the first until another is chosen. */
+    /** An offset needs a partition. The default is partition 0. */
     private partitionOptions(): Options {
         const each = Array.from({ length: this.partitions.length }, (_, i) => [String(i), String(i)] as const);
         return parameter('from') === 'offset' ? each : [['', 'All'], ...each];

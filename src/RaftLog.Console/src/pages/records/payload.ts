@@ -9,7 +9,7 @@ import { bytes } from '../../text/format';
 
 const formats = { json: 'JSON', text: 'Text', hex: 'Hex' } as const;
 
-/** JSON of more tokens is indented, but not coloured. */
+/** JSON with more tokens than this is indented, but not highlighted. */
 const colouredMax = 5000;
 
 /** A key or a value, as JSON, text or hex. It is only ever set as text, so nothing in it can become markup. */
@@ -46,7 +46,7 @@ export class Payload extends View {
     }
 }
 
-/** The beginning of a key or a value. None at all, an empty one and the text "null" look different. */
+/** Renders the start of a key or a value. Null, empty and the text "null" look different. */
 export function glimpse(part: Bytes | null, charactersMax = 300) {
     if (!part?.size) return tag(part ? 'empty' : 'null');
     const data = fromBase64(part.base64);

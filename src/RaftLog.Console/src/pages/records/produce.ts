@@ -6,7 +6,7 @@ import { field, FormDialog } from '../../parts/dialog';
 
 @customElement('rl-produce')
 export class ProduceDialog extends FormDialog {
-    /** Where the record went, once it has. */
+    /** The record's partition and offset, set after a successful produce. */
     produced?: Produced;
 
     protected override readonly verb = 'Produce';

@@ -8,14 +8,14 @@ import { href, queryString } from '../../shell/route';
 import { count, timestamp } from '../../text/format';
 import { glimpse } from './payload';
 
-/** Of each key, value and header. More would take a browser seconds to set. */
+/** The limit per key, value and header. More would take a browser seconds to render. */
 const shownBytesMax = 1024 * 1024;
 
 export function idOf({ partition, offset }: Produced): string {
     return `${partition}-${offset}`;
 }
 
-/** The address at which this record is the first, and open. */
+/** Returns the URL that shows this record first, and expanded. */
 export function recordHref(topic: string, record: Produced): string {
     return href(['topics', topic], { partition: record.partition, from: 'offset', at: record.offset, open: idOf(record) });
 }
@@ -29,7 +29,7 @@ export class RecordView extends View {
     readonly #whole = new Poll<Records>(this, () => this.pathOfWhole(), { repeats: () => false });
 
     protected override render() {
-        // Compaction may have removed it meanwhile, and then the answer is the next one.
+        // If compaction has removed the record, the response holds the next record instead.
         const record = this.#whole.value?.items.find((one) => idOf(one) === idOf(this.record)) ?? this.record;
 
         return html`

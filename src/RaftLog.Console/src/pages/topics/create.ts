@@ -33,7 +33,7 @@ export class CreateTopicDialog extends FormDialog {
             replicationFactor: numberIn('replicas'),
             configs: Object.fromEntries(this.pairs('configs')),
         });
-        // Who has left by the browser's own buttons meanwhile stays where they went.
+        // Do not redirect a user who has navigated away in the meantime.
         if (this.isConnected) visit(['topics', name]);
     }
 }

@@ -32,7 +32,7 @@ export class TopicsPage extends Page {
     }
 }
 
-/** An order by what only the replicas know takes all of them. */
+/** Sorting by size or record count scans all partitions, for which this returns undefined. */
 function partitionsLookedAt(page: readonly TopicSummary[]): number | undefined {
     return /bytes|records/.test(parameter('sort')) ? undefined : sum(page, (topic) => topic.partitions);
 }
