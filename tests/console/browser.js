@@ -30,7 +30,7 @@ export async function openTab(browser, origin, options = {}) {
     );
     tab.on('pageerror', (error) => complaints.push(error.stack));
     tab.on('dialog', (dialog) => {
-        complaints.push(`a box says ${dialog.message()}`);
+        complaints.push(`unexpected dialog: ${dialog.message()}`);
         return dialog.dismiss();
     });
     const go = async (address) => {

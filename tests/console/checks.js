@@ -79,7 +79,7 @@ export function withhold(tab, address, { cause, first }) {
         };
         const routed = tab.route(address, (route) => keep(route).catch(failed), { times: 1 });
         routed.then(cause).catch(failed);
-        setTimeout(() => failed(new Error(`Nothing asks for ${address}.`)), 60_000).unref();
+        setTimeout(() => failed(new Error(`Timed out waiting for a request to ${address}.`)), 60_000).unref();
     });
 }
 

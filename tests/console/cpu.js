@@ -55,11 +55,11 @@ for (const page of ['overview', `topics/${busy}`]) shares.set(`${page}, counted 
 const isMet = [...shares.values()].flat().every((share) => share < 1);
 shares.set('for comparison: the idle brokers', percent(idle.ms, idle.seconds));
 
-console.log('Milliseconds of a core for one answer. The browser asks broker 1.');
+console.log('CPU milliseconds per request. The browser connects to broker 1.');
 print(costs, 1);
-console.log('Per cent of one core while a page is open. Wanted: under 1.');
+console.log('Per cent of one core while a page is open. Target: under 1.');
 print(shares, 2);
-console.log('Three brokers of each kind, alone and without topics, while no page is open. Wanted: no difference between the kinds.');
+console.log('Three brokers of each kind, alone and without topics, while no page is open. Target: no difference between the kinds.');
 const idling = ({ ms, turns, seconds }) => ({
     '% of a core': percent(ms, seconds).map((share) => round(share, 2)),
     'wakes a second': turns.map((count) => round(count / seconds, 0)),
@@ -120,7 +120,7 @@ async function ratesOfPages() {
 /** A page that has just been opened asks for some things again at once, which is left out where there is more to go by. */
 function rateOf(address, times) {
     const gaps = times.slice(1).map((time, i) => time - times[i]);
-    if (gaps.length === 0) throw new Error(`${address} was asked for only once.`);
+    if (gaps.length === 0) throw new Error(`${address} was requested only once.`);
     return 1000 / Math.min(...gaps.slice(Math.min(2, gaps.length - 1)));
 }
 

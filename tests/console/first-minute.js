@@ -26,7 +26,7 @@ dev.stdout.on('data', (text) => (printed += text));
 const { address, produce } = await timed('dev', () =>
     eventually(() => {
         const told = /Console +(?<address>\S+)\n.*\n +(?<produce>echo [^\n]+)\n/s.exec(printed);
-        assert.ok(told, `raftlog dev does not say how to go on: ${printed}`);
+        assert.ok(told, `raftlog dev did not print the next steps: ${printed}`);
         return told.groups;
     }),
 );

@@ -40,7 +40,7 @@ for (const [list, column] of [
     await interaction(`${list}: sorted by ${column.toLowerCase()}`, list, () => tab.getByRole('button', { name: column }).click());
 }
 console.table(results);
-console.log('Wanted: first content under 300 ms, an interaction under 100 ms.');
+console.log('Target: first content under 300 ms, an interaction under 100 ms.');
 process.exit(0);
 
 /** From the user's input until the new rows are there, with the broker's answer in between. */

@@ -19,7 +19,7 @@ const views = [
 
     ['groups?q=b'],
     ['groups/watchers'],
-    ['groups/billing', 'Move offsets', 'read again'],
+    ['groups/billing', 'Reset offsets', 'read again'],
     ['raft?q=clicks'],
     ['disks'],
     ['events?q=clicks'],

@@ -4,7 +4,7 @@ import { commit, eventually, producerOf } from '../cluster.js';
 import { longTopic } from '../data.js';
 
 export async function firstSteps({ cluster, tab }) {
-    await check('a new user is told what to type, and sees the first record come', tab, async () => {
+    await check('a new user sees a produce command, then the first record', tab, async () => {
         await tab.goto(cluster.origin());
         await sees(tab, `echo hello | raftlog -b ${cluster.address()} produce greetings`);
         const producer = await producerOf(cluster.kafka());
@@ -56,7 +56,7 @@ export async function pages({ tab, kafka, admin, send }) {
         await sees(tab, '__consumer_offsets');
     });
 
-    await check("a topic: the picture has the leaders that Kafka's clients are told", tab, async () => {
+    await check("a topic: replica placement matches the leaders in Kafka's metadata", tab, async () => {
         await tab.go('topics/clicks/partitions');
         await eventually(async () => {
             const [{ partitions }] = (await admin.fetchTopicMetadata({ topics: ['clicks'] })).topics;
@@ -68,10 +68,10 @@ export async function pages({ tab, kafka, admin, send }) {
         await hasColumn(tab, 'Partitions', 'Partition', ['5', '4', '3', '2', '1', '0']);
     });
 
-    await check('a topic: its configs say where they come from, and its groups are listed', tab, async () => {
+    await check('a topic: its configs show their sources, and its groups are listed', tab, async () => {
         await tab.go('topics/orders/configs?set=1');
         await hasColumn(tab, 'Configs', 'Value', ['86400000 1 d']);
-        await hasColumn(tab, 'Configs', 'Set by', ['This topic']);
+        await hasColumn(tab, 'Configs', 'Source', ['This topic']);
         await click(tab.locator('.tabs'), 'Groups', 'link');
         await hasColumn(tab, 'Groups', 'Lag in all topics', ['5', '20']);
     });
@@ -115,21 +115,21 @@ export async function pages({ tab, kafka, admin, send }) {
         await eventually(async () =>
             assert.deepEqual((await column(tab, 'Members of the metadata group', 'Role')).sort(), ['Follower', 'Follower', 'Leader']),
         );
-        await hasColumn(tab, 'Entries that followers lack', 'Follower', brokers);
+        await hasColumn(tab, 'Follower lag', 'Follower', brokers);
         await hasColumn(tab, 'Elections', 'Candidate', brokers);
         await hasColumn(tab, 'Partitions', 'Partition', ['orders/0']);
         await tab.getByRole('searchbox').fill('');
-        await tab.getByLabel('Only those in trouble').check();
-        await sees(tab, 'No partition is in trouble');
+        await tab.getByLabel('Only unhealthy').check();
+        await sees(tab, 'No unhealthy partitions');
     });
 
-    await check('disks: the room of each, and what takes it', tab, async () => {
+    await check('disks: free space and largest partitions', tab, async () => {
         await tab.go('disks');
         await eventually(async () => assert.equal(await tab.getByText('free of').count(), 3));
         await sees(tab.getByRole('table', { name: 'Largest partitions of broker 3' }), 'oddities/0');
     });
 
-    await check("events: a topic's creation is told once, and the routine only with its kind", tab, async () => {
+    await check("events: a topic's creation is listed once, and routine events only if their kind is selected", tab, async () => {
         await tab.go('events?q=topic oddities');
         await sees(tab, 'Created topic oddities');
         assert.equal((await column(tab, 'Events', 'Level')).filter((level) => level === 'Info').length, 1);
@@ -147,5 +147,5 @@ export async function pages({ tab, kafka, admin, send }) {
             await sees(tab, 'Not found');
         }
     };
-    await check('what does not exist is said not to', tab, notFound, /status of 404/);
+    await check('unknown topics, groups and brokers show Not found', tab, notFound, /status of 404/);
 }

@@ -66,7 +66,7 @@ export async function records({ tab, kafka, admin, send }) {
         assert.ok(reads <= 1, `${reads} reads, of which an election may cause one`);
     });
 
-    await check('records: one that is opened stays, though newer ones were already on their way', tab, async () => {
+    await check('records: an open record stays visible when an in-flight poll completes', tab, async () => {
         await tab.go('topics/greetings');
         await hasColumn(tab, 'Records', 'Value', ['again', 'hello']);
         const newer = Array.from({ length: 50 }, () => ({ value: 'newer' }));
@@ -84,7 +84,7 @@ export async function records({ tab, kafka, admin, send }) {
         await beginsAt('52');
     });
 
-    await check('records: a link to an open one that is no longer among the newest leaves them live', tab, async () => {
+    await check('records: live mode continues if the linked record is no longer on the first page', tab, async () => {
         await tab.go('topics/greetings?open=0-0');
         await beginsAt('52');
         await send('greetings', [{ value: 'newest' }]);
@@ -102,13 +102,13 @@ export async function records({ tab, kafka, admin, send }) {
             return begun;
         });
         await tab.go('topics/ledger');
-        await sees(tab, 'Those behind an open transaction');
+        await sees(tab, 'Records after the last stable offset');
         await transaction.commit();
         await hasColumn(tab, 'Records', 'Value', ['pending']);
         await tab.getByText('An open transaction holds back').waitFor({ state: 'detached' });
     });
 
-    await check('records: a search that is given up does not hold back the next', tab, async () => {
+    await check('records: an abandoned search does not delay the next', tab, async () => {
         await tab.go('topics/orders');
         await beginsAt('119');
         // Requests are given up after a while in any case.

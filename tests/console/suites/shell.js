@@ -62,7 +62,7 @@ export async function shell({ tab, browser, cluster }) {
         await hasColumn(tab, 'Topics', 'Topic', ['oddities']);
     });
 
-    await check('a row keeps the focus while the rows around it go, and does not hand it on', tab, async () => {
+    await check('a row keeps the focus when other rows are removed, and never passes it to another row', tab, async () => {
         const search = async (text, found) => {
             await tab.evaluate((text) => (location.hash = `#/topics?q=${text}`), text);
             await hasColumn(tab, 'Topics', 'Topic', found);
@@ -75,7 +75,7 @@ export async function shell({ tab, browser, cluster }) {
         assert.equal(await tab.locator('tbody :focus').count(), 0);
     });
 
-    await check('rows fade while their successors take long', tab, async () => {
+    await check('rows fade while a slow request is in flight', tab, async () => {
         const opacityIs = (value) =>
             tab.waitForFunction((value) => getComputedStyle(document.querySelector('tbody')).opacity === value, value);
         const release = await withhold(tab, /search=odd/, { cause: () => tab.getByRole('searchbox').fill('odd') });
@@ -103,7 +103,7 @@ export async function shell({ tab, browser, cluster }) {
     });
 
     const hidden = await openTab(browser, cluster.origin());
-    await check('a hidden tab asks for nothing, and at once when it is seen again', hidden, async () => {
+    await check('a hidden tab stops polling, and resumes as soon as it is visible', hidden, async () => {
         // A browser without windows hides no tab, so the page is told that it is hidden. Its clock is the test's.
         const setHidden = (value) =>
             hidden.evaluate((value) => {

@@ -32,18 +32,18 @@ export async function permissions({ browser, executable }) {
     const steps = async () => {
         await admin.createAcls({ acl: [allow(AclResourceTypes.CLUSTER, 'kafka-cluster'), allow(AclResourceTypes.TOPIC, 'secrets')] });
         await tab.go('topics/secrets');
-        await sees(tab, 'one copy');
-        await sees(tab.locator('rl-records'), 'Not permitted');
+        await sees(tab, 'per replica');
+        await sees(tab.locator('rl-records'), 'Not authorized');
         await click(tab, 'Produce a record');
         await click(tab.getByRole('dialog'), 'Produce');
         await sees(tab.getByRole('alert'), /Write|Alter/);
     };
-    await check('who may only look is told what is not permitted', tab, steps, /status of 403/);
+    await check('a user with only Describe ACLs sees authorization errors', tab, steps, /status of 403/);
     await tab.close();
 
     await admin.deleteAcls({ filters: [allow(AclResourceTypes.CLUSTER, 'kafka-cluster')] });
     const own = await openTab(browser, cluster.origin(), { httpCredentials: { username, password } });
-    await check('who logs in has the permissions of that user', own, async () => {
+    await check('ACLs of the authenticated user apply', own, async () => {
         await own.go('topics/secrets');
         await sees(own, `User:${username}`);
         await sees(own, 'No records yet');
@@ -53,7 +53,7 @@ export async function permissions({ browser, executable }) {
 }
 
 export async function trouble({ tab, cluster }) {
-    await check('a broker dies: health, brokers and replicas show it, and answers say that they are partial', tab, async () => {
+    await check('a broker dies: health, brokers and replicas show it, and responses are marked incomplete', tab, async () => {
         await tab.go('');
         await seesHealth(tab);
         await cluster.crash(3);
@@ -61,7 +61,7 @@ export async function trouble({ tab, cluster }) {
         await sees(tab.locator('.health'), /Broker 3 is down.*: raftlog -b \S+ cluster node drain 3/s);
         await isPresentable(tab);
         await tab.go('disks');
-        await sees(tab, /This is not everything.*Broker 3/s);
+        await sees(tab, /Incomplete data.*Broker 3/s);
         await tab.go('brokers');
         await hasColumn(tab, 'Brokers', 'State', ['Up', 'Up', 'Down']);
         await tab.go('topics/clicks/partitions');
@@ -78,19 +78,19 @@ export async function trouble({ tab, cluster }) {
         await sees(tab, /As of \d\d:\d\d.*Broker 2 does not answer/s);
         await tab.unroute(/2\/configs/);
     };
-    await check('configs that can no longer be had say of when they are', tab, stale, /status of 503/);
+    await check('stale configs show their timestamp', tab, stale, /status of 503/);
 
     const away = async () => {
         await cluster.startBroker(3);
         await tab.go('topics');
         await sees(tab, 'oddities');
         await cluster.crash(1);
-        await sees(tab.getByRole('alert'), /The broker does not answer.*as of \d\d:\d\d/s);
+        await sees(tab.getByRole('alert'), /The broker is not responding.*as of \d\d:\d\d/s);
         await sees(tab, 'oddities');
         await cluster.startBroker(1);
         await tab.getByRole('alert').waitFor({ state: 'detached' });
         await click(tab, 'Overview', 'link');
         await seesHealth(tab);
     };
-    await check("the console's own broker goes and comes back: the page says so, keeps what it had, and recovers", tab, away, /net::ERR_/);
+    await check("the console's own broker restarts: the page reports the outage, keeps its data, and recovers", tab, away, /net::ERR_/);
 }

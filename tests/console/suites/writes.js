@@ -36,7 +36,7 @@ export async function writes({ tab, kafka, admin, send }) {
             assert.equal(resources[0].configEntries[0].configValue, 'compact');
         });
     };
-    await check('a topic is created, after its mistakes were explained', tab, create, /status of 40[49]/);
+    await check('a topic is created, after validation errors are shown', tab, create, /status of 40[49]/);
 
     await check('a record is produced, and a consumer gets it as it was typed', tab, async () => {
         await tab.go('topics/prices');
@@ -44,7 +44,7 @@ export async function writes({ tab, kafka, admin, send }) {
         await click(tab, 'Produce a record');
         await fill({ value: '{"€": 3}\n', key: 'tea', partition: '1', headers: 'source=a=b' });
         await click(dialog, 'Produce');
-        await sees(tab, 'The record is in partition 1 at offset 0.');
+        await sees(tab, 'Produced to partition 1 at offset 0.');
         await click(tab, 'Show it', 'link');
         await sees(tab.locator('rl-record'), 'a=b');
 
@@ -58,26 +58,26 @@ export async function writes({ tab, kafka, admin, send }) {
         await consumer.disconnect();
     });
 
-    await check('offsets: the preview tells the effect and changes nothing, the move does', tab, async () => {
+    await check('offsets: the preview shows the effect, and only the reset applies it', tab, async () => {
         await commit(kafka, 'billing', 'orders', [100]);
         await tab.go('groups/billing');
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await sees(dialog, '100 records will be read again.');
         await dialog.locator('[name=to]').selectOption('end');
         await sees(dialog, '20 records will be skipped.');
         await dialog.locator('[name=to]').selectOption('shift');
         await fill({ value: '-30', partitions: 'first' });
-        await sees(dialog, "'first' is not the number of a partition");
+        await sees(dialog, "'first' is not a partition number");
         await fill({ partitions: '0' });
-        await hasColumn(tab, 'What would change', 'Offset', ['100 → 70']);
+        await hasColumn(tab, 'Preview', 'Offset', ['100 → 70']);
         assert.equal(await committed(), '100');
 
         // What was sent cannot be cancelled, and its receipt is not lost.
-        const release = await withhold(tab, /offsets$/, { cause: () => click(dialog, 'Move') });
+        const release = await withhold(tab, /offsets$/, { cause: () => click(dialog, 'Reset') });
         await tab.keyboard.press('Escape');
         assert.ok(await dialog.getByRole('button', { name: 'Cancel' }).isDisabled());
         await release();
-        await sees(tab, 'The offsets are moved. 30 records will be read again.');
+        await sees(tab, 'The offsets were reset. 30 records will be read again.');
         await hasColumn(tab, 'Offsets', 'Lag', ['50']);
         assert.equal(await committed(), '70');
     });
@@ -85,49 +85,49 @@ export async function writes({ tab, kafka, admin, send }) {
     const outdated = async () => {
         await commit(kafka, 'couriers', 'prices', [0, 0]);
         await tab.go('groups/couriers');
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await dialog.locator('[name=to]').selectOption('end');
         await sees(dialog, '1 record will be skipped.');
         await send('prices', [{ key: 'tea', value: '4', partition: 1 }]);
-        await click(dialog, 'Move');
+        await click(dialog, 'Reset');
         await hasColumn(tab, 'Offsets', 'Committed', ['0', '1']);
 
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await sees(dialog, '1 record will be read again.');
         await commit(kafka, 'couriers', 'prices', [0, 2]);
-        await click(dialog, 'Move');
+        await click(dialog, 'Reset');
         await sees(dialog, 'has changed since the preview');
         await sees(dialog, '2 records will be read again.');
     };
     await check(
-        'offsets: what came after the preview is not skipped, and an outdated preview is made anew',
+        'offsets: records produced after the preview are not skipped, and a stale preview is refreshed',
         tab,
         outdated,
         /status of 409/,
     );
 
-    await check('offsets: records of partitions without an offset are not passed over without a word', tab, async () => {
+    await check('offsets: the preview counts skipped records in partitions without a committed offset', tab, async () => {
         await commit(kafka, 'newcomers', 'prices', [0]);
         await tab.go('groups/newcomers');
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await dialog.locator('[name=to]').selectOption('end');
-        await sees(dialog, '2 records will not be read where the group has no offset yet.');
+        await sees(dialog, '2 records will not be read in partitions without a committed offset.');
     });
 
-    await check('offsets: the preview goes on by itself once its obstacle is gone', tab, async () => {
+    await check('offsets: a blocked preview is retried automatically', tab, async () => {
         await tab.go('groups/billing');
         await tab.route(/offsets$/, (route) => route.fulfill({ json: { obstacle: 'Stop them first.', partitions: [] } }));
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await sees(dialog, 'Stop them first.');
         await tab.unroute(/offsets$/);
         await sees(dialog, '70 records will be read again.');
-        assert.ok(await dialog.getByRole('button', { name: 'Move' }).isEnabled());
+        assert.ok(await dialog.getByRole('button', { name: 'Reset' }).isEnabled());
     });
 
-    await check('offsets: those of a group at work cannot be moved, and the preview says why', tab, async () => {
+    await check('offsets: an active group cannot be reset, and the preview says why', tab, async () => {
         await tab.go('groups/watchers');
-        await click(tab, 'Move offsets');
+        await click(tab, 'Reset offsets');
         await sees(dialog.locator('.notice'), /member/);
-        assert.ok(await dialog.getByRole('button', { name: 'Move' }).isDisabled());
+        assert.ok(await dialog.getByRole('button', { name: 'Reset' }).isDisabled());
     });
 }

@@ -16,7 +16,7 @@ export class Problem extends Error {
 }
 
 export function get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]) }, 'The broker does not answer.');
+    return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]) }, 'The broker is not responding.');
 }
 
 export function post<T>(path: string, body: object): Promise<T> {
@@ -26,8 +26,8 @@ export function post<T>(path: string, body: object): Promise<T> {
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(2 * patienceMs),
     };
-    const doubt = 'dryRun' in body && body.dryRun ? '' : ' It may have done this all the same, so look before you try again.';
-    return send(path, request, `The broker did not answer.${doubt}`);
+    const doubt = 'dryRun' in body && body.dryRun ? '' : ' The change may still have been applied, so check before you retry.';
+    return send(path, request, `The broker did not respond.${doubt}`);
 }
 
 /** Rejects only with a {@link Problem}. */
@@ -44,7 +44,7 @@ async function send<T>(path: string, request: RequestInit, silence: string): Pro
 
 /** Describes errors that come from the admin endpoint's access control or a proxy, rather than from the API. */
 function wordsFor(status: number): string {
-    if (status === 401) return 'Load this page again to log in.';
-    if (status === 403) return 'Looking takes the permission Describe on the cluster, and changing something takes Alter.';
-    return `The answer was HTTP status ${status}.`;
+    if (status === 401) return 'Reload this page to authenticate.';
+    if (status === 403) return 'Access denied. The console requires at least the Describe permission on the cluster.';
+    return `The request failed with HTTP status ${status}.`;
 }

@@ -10,7 +10,7 @@ import { parameter } from '../shell/route';
 import { visible } from '../text/decode';
 import { bytes, duration, unknown } from '../text/format';
 
-const sources = { topic: 'This topic', broker: 'This broker', cluster: 'The cluster', file: 'broker.yaml', default: 'Default' };
+const sources = { topic: 'This topic', broker: 'This broker', cluster: 'Cluster default', file: 'broker.yaml', default: 'Default' };
 
 const configs: Table<Config> = {
     label: 'Configs',
@@ -22,7 +22,7 @@ const configs: Table<Config> = {
             look: 'prose',
         },
         { title: 'Value', cell: valueOf, look: 'loose' },
-        { title: 'Set by', cell: ({ source }) => tag(sources[source], source === 'default' ? 'quiet' : 'accent') },
+        { title: 'Source', cell: ({ source }) => tag(sources[source], source === 'default' ? 'quiet' : 'accent') },
     ],
     empty: empty('No config matches'),
 };
@@ -42,7 +42,7 @@ export class Configs extends Page {
         const rows = (items: Config[]) =>
             items.filter(isWanted).sort((a, b) => Number(isDefault(a)) - Number(isDefault(b)) || a.name.localeCompare(b.name));
         return html`
-            <div class="toolbar">${filterBox('Search configs')} ${toggle('Only what is set', 'set')}</div>
+            <div class="toolbar">${filterBox('Search configs')} ${toggle('Hide defaults', 'set')}</div>
             ${caveats(this.#configs)}
             <div class="card">${answer(this.#configs, ({ items }) => pagedTable(configs, rows(items)))}</div>
         `;
@@ -50,7 +50,7 @@ export class Configs extends Page {
 }
 
 function valueOf({ name, value, isSensitive }: Config) {
-    if (value === null) return html`<span class="quiet">${isSensitive ? 'Secret' : unknown}</span>`;
+    if (value === null) return html`<span class="quiet">${isSensitive ? 'Sensitive' : unknown}</span>`;
     const meaning = meaningOf(name, value);
     return html`
         <code>${visible(value)}</code>

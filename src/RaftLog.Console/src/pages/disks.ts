@@ -43,13 +43,13 @@ function diskCard(disk: Disk) {
     return card(
         `Broker ${disk.broker}`,
         [usage(disk), partitions],
-        disk.isFull ? status('bad', 'Full: produces are refused') : status('good', 'Has room'),
+        disk.isFull ? status('bad', 'Full: writes rejected') : status('good', 'Space available'),
     );
 }
 
 function usage({ path, totalBytes, freeBytes, logBytes, reserveBytes, isFull }: Disk) {
     if (totalBytes === null || freeBytes === null)
-        return html`<p class="usage quiet">${bytes(logBytes)} of logs in memory, which end with the broker.</p>`;
+        return html`<p class="usage quiet">${bytes(logBytes)} of logs in memory. They are lost when the broker stops.</p>`;
     const others = Math.max(0, totalBytes - freeBytes - logBytes);
     const share = (part: number, tone: string) => html`<i class=${tone} .style=${`width: ${(100 * part) / totalBytes}%`}></i>`;
     return html`
@@ -65,7 +65,7 @@ function usage({ path, totalBytes, freeBytes, logBytes, reserveBytes, isFull }: 
                 <span class="state accent"><span>Logs ${bytes(logBytes)}</span></span>
                 <span class="state quiet"><span>Other files ${bytes(others)}</span></span>
             </p>
-            <p class="quiet">Produces are refused below ${bytes(reserveBytes)} free.</p>
+            <p class="quiet">Produce requests are rejected when free space is below ${bytes(reserveBytes)}.</p>
             <code class="quiet">${visible(path)}</code>
         </div>
     `;

@@ -32,11 +32,11 @@ const events: Table<ClusterEvent> = {
         },
         { title: 'Level', cell: ({ level }) => severity(level) },
         { title: 'Kind', cell: ({ kind }) => words(kind), look: 'minor' },
-        { title: 'What happened', cell: ({ message }) => visible(message), look: 'prose' },
-        { title: 'About', cell: about, look: 'minor name' },
-        { title: 'Seen by', cell: ({ broker }) => link(`Broker ${broker}`, ['brokers', String(broker)]), look: 'minor' },
+        { title: 'Message', cell: ({ message }) => visible(message), look: 'prose' },
+        { title: 'Resource', cell: about, look: 'minor name' },
+        { title: 'Reported by', cell: ({ broker }) => link(`Broker ${broker}`, ['brokers', String(broker)]), look: 'minor' },
     ],
-    empty: empty('Nothing of this kind has happened', 'Each broker remembers its latest events until it is stopped.'),
+    empty: empty('No matching events', 'Each broker keeps its recent events in memory until it stops.'),
 };
 
 @customElement('rl-events')
@@ -57,7 +57,7 @@ export class EventsPage extends Page {
 }
 
 /** Renders a short event list for a card on another page. */
-export function timeline(items: readonly ClusterEvent[], none = 'Nothing has happened since the brokers were started.') {
+export function timeline(items: readonly ClusterEvent[], none = 'No events since the brokers started.') {
     if (items.length === 0) return html`<p class="empty">${none}</p>`;
     return html`
         <ol class="timeline">

@@ -35,10 +35,10 @@ export class ExplainDialog extends Dialog {
                 <div class="stack">
                     <h2 id="dialog-heading">${visible(this.heading)}</h2>
                     <div class="stack" aria-live="polite">
-                        ${outcome ? told(outcome) : html`<p class="quiet">The brokers are watching themselves for a few seconds…</p>`}
+                        ${outcome ? told(outcome) : html`<p class="quiet">Sampling the brokers for a few seconds…</p>`}
                     </div>
                     <div class="actions">
-                        <button aria-disabled=${!outcome} @click=${() => outcome && this.ask()}>Watch again</button>
+                        <button aria-disabled=${!outcome} @click=${() => outcome && this.ask()}>Sample again</button>
                         <button autofocus @click=${this.close}>Close</button>
                     </div>
                 </div>
@@ -58,7 +58,7 @@ function told(outcome: Explanation | Problem) {
     return html`
         <p>${visible(outcome.answer)}</p>
         ${outcome.causes.map(cause)} ${caveats({ value: outcome, at: 0 })}
-        <p class="quiet">Watched for ${duration(outcome.watchedMs)}.</p>
+        <p class="quiet">Sampled for ${duration(outcome.watchedMs)}.</p>
     `;
 }
 

@@ -81,7 +81,7 @@ export class OverviewPage extends Page {
             ['Groups', count(this.#groups.value?.total)],
             ['Partitions', count(counts.partitions)],
             ['Under-replicated', trouble(counts.underReplicated, 'warn')],
-            ['Without a leader', trouble(counts.leaderless, 'bad')],
+            ['Leaderless', trouble(counts.leaderless, 'bad')],
         );
     }
 
@@ -90,15 +90,15 @@ export class OverviewPage extends Page {
         const topics = answer(this.#topics, ({ items }) => table(brief(topicTable(items), 'Topic', 'Records', 'Size'), items));
         const groups = answer(this.#groups, ({ items }) => table(brief(groupTable(items), 'Group', 'State', 'Lag'), items));
         const brokers = answer(this.#brokers, ({ items }) =>
-            table(brief(brokerTable(items, this.cluster.traffic), 'Broker', 'State', 'In', 'Leads'), items),
+            table(brief(brokerTable(items, this.cluster.traffic), 'Broker', 'State', 'In', 'Leaders'), items),
         );
         const events = answer(this.#events, ({ items }) => timeline(items));
         const row = (...cards: unknown[]) => html`<div class="columns">${cards}</div>`;
         return [
             counts.topics === 0
                 ? nothing
-                : row(card('Largest topics', topics, all('topics')), card('Groups furthest behind', groups, all('groups'))),
-            row(card('Brokers', brokers, all('brokers')), card('Lately', events, all('events'))),
+                : row(card('Largest topics', topics, all('topics')), card('Groups with the most lag', groups, all('groups'))),
+            row(card('Brokers', brokers, all('brokers')), card('Recent events', events, all('events'))),
         ];
     }
 }
@@ -109,7 +109,7 @@ function brief<T extends { columns: readonly { title: string }[] }>(whole: T, ..
 }
 
 function explainLatency() {
-    const explain = () => new ExplainDialog('Where produces spend their time', ['slow']).show();
+    const explain = () => new ExplainDialog('Produce latency', ['slow']).show();
     return html` · <button class="link" aria-label="Explain the latency" @click=${explain}>Explain</button>`;
 }
 

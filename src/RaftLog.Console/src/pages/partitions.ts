@@ -14,7 +14,8 @@ const drawnMax = 128;
 export const raftColumns: readonly Column<Partition>[] = [
     {
         title: 'State',
-        cell: (one) => html`<span class="beside">${partitionStatus(one.state)}${one.isMoving ? tag('Moving', 'accent') : nothing}</span>`,
+        cell: (one) =>
+            html`<span class="beside">${partitionStatus(one.state)}${one.isMoving ? tag('Reassigning', 'accent') : nothing}</span>`,
     },
     {
         title: 'Replicas',
@@ -52,7 +53,7 @@ export function placement(partitions: readonly Partition[]) {
         <div class="placement">${brokers.map(row)}</div>
         ${
             drawn.length < partitions.length
-                ? html`<p class="note quiet">The first ${drawnMax} of ${plural(partitions.length, 'partition')} are drawn.</p>`
+                ? html`<p class="note quiet">The first ${drawnMax} of ${plural(partitions.length, 'partition')} are shown.</p>`
                 : nothing
         }
     `;
@@ -63,8 +64,8 @@ export function replicaLegend() {
         leader: 'Leader',
         follower: 'Follower',
         learner: 'Learner or witness',
-        'follower warn': 'Behind',
-        'follower bad': 'Away or failed',
+        'follower warn': 'Out of sync',
+        'follower bad': 'Offline or failed',
     };
     return html`
         <span class="replica-legend">
@@ -76,6 +77,6 @@ export function replicaLegend() {
 function chip({ partition }: Partition, { broker, role, state, lag }: Replica, text: number | string) {
     const tone = state === 'inSync' ? '' : state === 'behind' || state === 'refilling' ? 'warn' : 'bad';
     const behind = lag ? `, ${plural(lag, 'record')} behind` : '';
-    const label = `Partition ${partition} on broker ${broker}: ${role}, ${words(state).toLowerCase()}${behind}`;
+    const label = `Partition ${partition} on broker ${broker}: ${role}, ${state === 'damaged' ? 'corrupt' : words(state).toLowerCase()}${behind}`;
     return html`<span class="replica ${role} ${tone}" role="img" aria-label=${label} title=${label}>${text}</span>`;
 }

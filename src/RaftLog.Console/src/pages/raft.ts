@@ -32,20 +32,20 @@ export class RaftPage extends Page {
 
     protected override render() {
         const metadata = this.#raft.value?.metadata;
-        const progress = metadata && `Term ${count(metadata.term)} · committed up to ${metadata.commitIndex ?? unknown}`;
-        const latest = answer(this.#elections, ({ items }) => timeline(items, 'No leader has changed since the brokers were started.'));
+        const progress = metadata && `Term ${count(metadata.term)} · commit index ${metadata.commitIndex ?? unknown}`;
+        const latest = answer(this.#elections, ({ items }) => timeline(items, 'No leader changes since the brokers started.'));
         return html`
             ${heading('Raft')} ${caveats(this.#raft, this.#brokers)}
             <div class="columns">
                 ${card('Metadata group', answer(this.#raft, members), progress)}
-                ${card('Who follows how far behind', answer(this.#brokers, followers), 'entries that a follower lacks')}
+                ${card('Follower lag', answer(this.#brokers, followers), 'in log entries')}
             </div>
             <div class="columns">
                 ${card('Elections', answer(this.#raft, elections), "since each broker's start")}
                 ${card('Latest elections', latest, html`<a href=${href(['events'], { kind: 'election' })}>All elections</a>`)}
             </div>
             <div class="toolbar">
-                ${filterBox('Search partitions')} ${toggle('Only those in trouble', 'troubled')}
+                ${filterBox('Search partitions')} ${toggle('Only unhealthy', 'troubled')}
                 <div class="actions minor">${replicaLegend()}</div>
             </div>
             ${this.#raft.show('partition', partitions())}
@@ -64,8 +64,8 @@ function partitions(): Table<Partition> {
             ...raftColumns,
         ],
         empty: parameter('troubled')
-            ? empty('No partition is in trouble')
-            : empty('No partitions yet', 'Each partition of a topic is a Raft group of its own.'),
+            ? empty('No unhealthy partitions')
+            : empty('No partitions yet', 'Each partition of a topic is a separate Raft group.'),
     };
 }
 
@@ -73,7 +73,7 @@ function members({ metadata }: Raft) {
     type Member = (typeof metadata.members)[number];
     const role = (one: Member) => html`
         <span class="beside">
-            ${one.role === 'leader' ? tag('Leader', 'accent') : words(one.role)}${one.term === null ? status('bad', 'No answer') : nothing}
+            ${one.role === 'leader' ? tag('Leader', 'accent') : words(one.role)}${one.term === null ? status('bad', 'No response') : nothing}
         </span>
     `;
     return table<Member>(
@@ -85,7 +85,7 @@ function members({ metadata }: Raft) {
                 { title: 'Role', cell: role },
                 numbers('Term', (one) => one.term),
                 { title: 'Last index', cell: (one) => one.lastIndex ?? unknown, look: 'number minor' },
-                numbers('Behind', (one) => one.lag),
+                numbers('Lag', (one) => one.lag),
             ],
         },
         metadata.members,
@@ -93,14 +93,14 @@ function members({ metadata }: Raft) {
 }
 
 function followers({ items }: Items<Broker>) {
-    if (items.length < 2) return html`<p class="empty">A broker that is alone has no followers.</p>`;
+    if (items.length < 2) return html`<p class="empty">A single-broker cluster has no followers.</p>`;
     const lagOf = (follower: Broker, leader: Broker) => {
         const lag = leader.followers.find((one) => one.broker === follower.id)?.lagEntries;
         return html`<span class=${lag ? '' : 'quiet'}>${lag === undefined ? unknown : count(lag)}</span>`;
     };
     return table(
         {
-            label: 'Entries that followers lack',
+            label: 'Follower lag',
             key: (one) => one.id,
             columns: [
                 { title: 'Follower', cell: (one) => brokerLink(one.id) },
@@ -120,7 +120,7 @@ function elections(raft: Raft) {
                 { title: 'Candidate', cell: (one) => brokerLink(one.broker) },
                 numbers('Won', (one) => one.won),
                 numbers('Lost', (one) => one.lost),
-                numbers('New leaders seen', (one) => one.leaderChanges),
+                numbers('Leader changes', (one) => one.leaderChanges),
             ],
         },
         raft.elections,

@@ -18,7 +18,7 @@ export function trafficCharts(rates: Rates, more?: unknown) {
         <div class="columns narrow">
             ${chart('Throughput', 'per second', 'bytes', bytes, line('in', 'bytesIn'), line('out', 'bytesOut'))}
             ${chart('Records', 'per second', 'whole', compact, line('produced', 'recordsIn'))}
-            ${chart('Latency', ['mean', more], 'any', duration, line('produce', 'produceMs'), line('disk sync', 'fsyncMs'))}
+            ${chart('Latency', ['mean', more], 'any', duration, line('produce', 'produceMs'), line('fsync', 'fsyncMs'))}
         </div>
     `;
 }

@@ -26,12 +26,12 @@ export function caveats(...polls: Pick<Poll<Partial<Gathered>>, 'value' | 'at' |
             ? notice('warn', html`<strong>As of ${timeOfDay(failed.at)}.</strong> ${visible(failed.problem.message)}`)
             : nothing,
         reasons.length > 0
-            ? notice('warn', html`<strong>This is not everything.</strong> ${visible(reasons.slice(0, reasonsMax).join(' '))}${more}`)
+            ? notice('warn', html`<strong>Incomplete data.</strong> ${visible(reasons.slice(0, reasonsMax).join(' '))}${more}`)
             : nothing,
     ];
 }
 
 function titleOf({ status, isPassing }: Problem): string {
-    if (isPassing) return 'Not available at the moment';
-    return { 401: 'Not logged in', 403: 'Not permitted', 404: 'Not found' }[status] ?? 'This cannot be shown';
+    if (isPassing) return 'Temporarily unavailable';
+    return { 401: 'Not authenticated', 403: 'Not authorized', 404: 'Not found' }[status] ?? 'Request failed';
 }

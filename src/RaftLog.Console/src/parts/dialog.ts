@@ -57,7 +57,7 @@ export abstract class FormDialog extends Dialog {
             .flatMap((line, i): [string, string][] => {
                 if (line.trim() === '') return [];
                 const at = line.indexOf('=');
-                if (at < 1) throw new Problem(400, `Line ${i + 1} of the ${name} is not written as name=value: ${line}`);
+                if (at < 1) throw new Problem(400, `Line ${i + 1} of the ${name} must have the form name=value: ${line}`);
                 return [[line.slice(0, at).trim(), line.slice(at + 1).trim()]];
             });
     }

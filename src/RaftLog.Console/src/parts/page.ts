@@ -28,7 +28,7 @@ export function heading(title: string, extras: { up?: string; beside?: unknown; 
 /** Links to a page's tabs under `path`. The first tab has no URL segment. */
 export function tabs(path: readonly string[], current: string, titles: readonly string[]) {
     return html`
-        <nav class="tabs" aria-label="Parts of this page">
+        <nav class="tabs" aria-label="Page tabs">
             ${titles.map((title, i) => {
                 const name = i === 0 ? '' : title.toLowerCase();
                 return html`<a href=${href(name ? [...path, name] : path)} aria-current=${name === current ? 'page' : nothing}>${title}</a>`;

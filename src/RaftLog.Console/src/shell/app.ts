@@ -46,7 +46,7 @@ export class App extends View {
         const current = this.route.path[0] ?? 'overview';
         const entry = ({ name, title }: Section) =>
             html`<a href=${href([name])} aria-current=${name === current ? 'page' : nothing}>${icon(name)}${title}</a>`;
-        const outlook = `${overview ? `What you see is as of ${timeOfDay(at)}. ` : ''}The console keeps trying.`;
+        const outlook = `${overview ? `Showing data as of ${timeOfDay(at)}. ` : ''}Retrying automatically.`;
         return html`
             <header class="side">
                 <button class="skip" @click=${() => this.main.focus()}>Skip to the content</button>
@@ -68,7 +68,7 @@ export class App extends View {
                         <button class="plain" aria-label=${isDark() ? 'Light theme' : 'Dark theme'} @click=${toggleTheme}>
                             ${icon(isDark() ? 'sun' : 'moon')}
                         </button>
-                        <button class="plain minor" aria-label="Keys" @click=${() => new KeysDialog().show()}>${icon('keys')}</button>
+                        <button class="plain minor" aria-label="Keyboard shortcuts" @click=${() => new KeysDialog().show()}>${icon('keys')}</button>
                         <a class="minor" href="licenses.txt">Licences</a>
                     </div>
                 </div>
@@ -96,7 +96,7 @@ export class App extends View {
 
     private health() {
         const { value, problem } = this.#overview;
-        if (problem) return status('quiet', problem.status === 0 ? 'No answer' : 'Health unknown');
+        if (problem) return status('quiet', problem.status === 0 ? 'No response' : 'Health unknown');
         if (!value) return status('quiet', 'Connecting');
         return status(({ healthy: 'good', degraded: 'warn', critical: 'bad' } as const)[value.health], words(value.health));
     }

@@ -55,7 +55,7 @@ export class KeysDialog extends Dialog {
         return html`
             <dialog aria-labelledby="dialog-heading">
                 <div class="stack">
-                    <h2 id="dialog-heading">Keys</h2>
+                    <h2 id="dialog-heading">Keyboard shortcuts</h2>
                     <dl class="keys">
                         ${keys.map(([key, effect]) => html`<dt><kbd>${key}</kbd></dt> <dd>${effect}</dd>`)}
                     </dl>

@@ -30,7 +30,7 @@ export class Palette extends Dialog {
         const targets = this.targets();
         const problem = this.#topics.problem ?? this.#groups.problem;
         const isSearching = this.#topics.isOutdated || this.#groups.isOutdated;
-        const excuse = problem?.message ?? (isSearching ? 'Searching…' : 'Nothing has such a name.');
+        const excuse = problem?.message ?? (isSearching ? 'Searching…' : 'No matches.');
         return html`
             <dialog class="palette" aria-label="Go to">
                 <input

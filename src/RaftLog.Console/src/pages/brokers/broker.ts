@@ -22,7 +22,7 @@ const checks: Table<Broker['checks'][number]> = {
         { title: 'Result', cell: (check) => (check.isPassed ? status('good', 'Passed') : status('bad', 'Failed')) },
         { title: 'Detail', cell: (check) => visible(check.detail), look: 'prose' },
     ],
-    empty: html`<p class="empty">The broker does not answer.</p>`,
+    empty: html`<p class="empty">The broker is not responding.</p>`,
 };
 
 const listeners: Table<Broker['listeners'][number]> = {
@@ -59,10 +59,10 @@ export class BrokerPage extends Page {
     private content(broker: Broker) {
         return [
             figures(
-                ['Leads', count(broker.leaders), 'partitions'],
+                ['Leaders', count(broker.leaders), 'partitions'],
                 ['Replicas', count(broker.replicas)],
-                ['Logs', bytes(broker.logBytes)],
-                ['Up for', uptimeOf(broker)],
+                ['Log size', bytes(broker.logBytes)],
+                ['Uptime', uptimeOf(broker)],
                 ['Version', broker.version ?? unknown],
                 ['Rack', visible(broker.rack ?? unknown)],
             ),

@@ -53,18 +53,21 @@ export function brokerTable(brokers: readonly Broker[], traffic: TrafficHistory)
             },
             { title: 'Rack', cell: ({ rack }) => visible(rack ?? unknown), look: 'minor' },
             { title: 'Version', cell: ({ version }) => version ?? unknown, look: 'minor' },
-            { title: 'Up for', cell: uptimeOf, look: 'number minor' },
+            { title: 'Uptime', cell: uptimeOf, look: 'number minor' },
             rate('In', 'bytesIn'),
             rate('Out', 'bytesOut'),
-            numbers('Logs', (broker) => broker.logBytes, { sort: 'bytes', look: 'minor', cell: (broker) => bytes(broker.logBytes) }),
+            numbers('Log size', (broker) => broker.logBytes, { sort: 'bytes', look: 'minor', cell: (broker) => bytes(broker.logBytes) }),
             numbers('Replicas', (broker) => broker.replicas, { sort: 'replicas', look: 'minor' }),
-            numbers('Leads', (broker) => broker.leaders, { sort: 'leaders', cell: ({ leaders }) => meter(count(leaders), leaders, most) }),
+            numbers('Leaders', (broker) => broker.leaders, {
+                sort: 'leaders',
+                cell: ({ leaders }) => meter(count(leaders), leaders, most),
+            }),
         ],
     };
 }
 
 export function brokerStatus({ state, checks }: Broker) {
-    if (state !== 'up') return state === 'down' ? status('bad', 'Down') : status('warn', 'No answer');
+    if (state !== 'up') return state === 'down' ? status('bad', 'Down') : status('warn', 'No response');
     return checks.every((check) => check.isPassed) ? status('good', 'Up') : status('warn', 'Not ready');
 }
 

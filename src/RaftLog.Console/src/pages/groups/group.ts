@@ -27,13 +27,12 @@ const members: Table<Member> = {
         },
         { title: 'Member', cell: (member) => clipped(member.id), look: 'fill quiet minor' },
         {
-            title: 'Reads',
-            cell: ({ assignment }) =>
-                visible(assignment.map((one) => `${one.topic}/${one.partitions.join(', ')}`).join(' · ')) || 'Nothing',
+            title: 'Assignment',
+            cell: ({ assignment }) => visible(assignment.map((one) => `${one.topic}/${one.partitions.join(', ')}`).join(' · ')) || 'None',
             look: 'prose',
         },
     ],
-    empty: html`<p class="empty">No consumer is in this group now.</p>`,
+    empty: html`<p class="empty">This group has no active members.</p>`,
 };
 
 @customElement('rl-group')
@@ -48,11 +47,11 @@ export class GroupPage extends Page {
 
     protected override render() {
         const group = this.#group.value;
-        const explain = () => new ExplainDialog(`The lag of ${this.name}`, ['groups', this.name]).show();
+        const explain = () => new ExplainDialog(`Consumer lag of ${this.name}`, ['groups', this.name]).show();
         const actions = [
             // Also offered while the coordinator is unavailable, which is one possible cause of lag.
             group || this.#group.problem?.isPassing ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
-            group?.positions.length ? html`<button @click=${() => this.move(group)}>Move offsets</button>` : nothing,
+            group?.positions.length ? html`<button @click=${() => this.move(group)}>Reset offsets</button>` : nothing,
         ];
         return [
             heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
@@ -102,9 +101,9 @@ function positions(group: Group): Table<Position> {
         sort: 'name',
         columns: [
             { title: 'Partition', cell: nextRecords, sort: 'name', order: nameOf, look: 'fill' },
-            { title: 'Read by', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), look: 'name minor quiet' },
+            { title: 'Consumer', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), look: 'name minor quiet' },
             { title: 'Committed', cell: (one) => one.committedOffset ?? unknown, look: 'number' },
-            { title: 'End', cell: (one) => one.endOffset ?? unknown, look: 'number minor' },
+            { title: 'End offset', cell: (one) => one.endOffset ?? unknown, look: 'number minor' },
             numbers('Lag', (one) => one.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
         ],
         empty: html`<p class="empty">This group has committed no offsets.</p>`,

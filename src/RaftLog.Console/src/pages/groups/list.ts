@@ -63,7 +63,11 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
                 cell: ({ lag }) => meter(count(lag), lag, most, 'second'),
             }),
         ],
-        empty: empty(topic ? 'No group reads this topic' : 'No groups yet', 'A group remembers how far its consumers have read.', command),
+        empty: empty(
+            topic ? 'No group reads this topic' : 'No groups yet',
+            'A consumer group appears here when a consumer joins it or commits offsets.',
+            command,
+        ),
     };
 }
 

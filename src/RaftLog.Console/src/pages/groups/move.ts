@@ -9,18 +9,18 @@ import { visible } from '../../text/decode';
 import { count, plural, sum, unknown } from '../../text/format';
 
 const targets: Options = [
-    ['start', 'The start'],
-    ['end', 'The end'],
-    ['time', 'A time'],
-    ['offset', 'An offset'],
-    ['shift', 'Back or forth by'],
+    ['start', 'Earliest'],
+    ['end', 'Latest'],
+    ['time', 'Timestamp'],
+    ['offset', 'Offset'],
+    ['shift', 'Shift by'],
 ];
 
 /** The delay before retrying a preview that is temporarily blocked, for example by consumers that are still stopping. */
 const againMs = 2000;
 
 const changes: Table<OffsetMove['partitions'][number]> = {
-    label: 'What would change',
+    label: 'Preview',
     key: (one) => one.partition,
     columns: [
         { title: 'Partition', cell: (one) => one.partition },
@@ -35,7 +35,7 @@ export class MoveOffsetsDialog extends FormDialog {
     /** The confirmation message, set after a successful reset. */
     receipt = '';
 
-    protected override readonly verb = 'Move';
+    protected override readonly verb = 'Reset';
 
     @state() private to = 'start';
     @state() private preview?: OffsetMove;
@@ -49,7 +49,7 @@ export class MoveOffsetsDialog extends FormDialog {
     }
 
     protected override get heading(): string {
-        return `Move the offsets of ${this.group}`;
+        return `Reset the offsets of ${this.group}`;
     }
 
     protected override get isReady(): boolean {
@@ -67,7 +67,7 @@ export class MoveOffsetsDialog extends FormDialog {
         return html`
             <div class="fields">
                 ${field('Topic', html`<select name="topic">${options(this.topics.map((topic) => [topic, topic]))}</select>`)}
-                ${field('Partitions', html`<input name="partitions" placeholder="All, or such as 0, 2" />`)}
+                ${field('Partitions', html`<input name="partitions" placeholder="All, or a list: 0, 2" />`)}
             </div>
             <div class="fields">
                 ${field('To', html`<select name="to">${options(targets)}</select>`)}
@@ -88,7 +88,7 @@ export class MoveOffsetsDialog extends FormDialog {
             if (problem.status === 409) await this.rehearse();
             throw problem;
         });
-        this.receipt = `The offsets are moved. ${effectOf(preview)}`;
+        this.receipt = `The offsets were reset. ${effectOf(preview)}`;
     }
 
     private valueField() {
@@ -133,7 +133,8 @@ export class MoveOffsetsDialog extends FormDialog {
             .split(/[\s,]+/)
             .filter(Boolean);
         const wrong = partitions.find((partition) => !/^\d+$/.test(partition));
-        if (wrong) throw new Problem(400, `'${wrong}' is not the number of a partition. Write them as 0, 2, or none for all.`);
+        if (wrong)
+            throw new Problem(400, `'${wrong}' is not a partition number. Enter a list such as 0, 2, or leave the field empty for all.`);
         return {
             topic: this.entered('topic'),
             partitions: partitions.length > 0 ? partitions.map(Number) : undefined,
@@ -158,7 +159,7 @@ function effectOf({ partitions }: OffsetMove): string {
     const effects = [
         skipped && `${plural(skipped, 'record')} will be skipped`,
         repeated && `${plural(repeated, 'record')} will be read again`,
-        passed && `${plural(passed, 'record')} will not be read where the group has no offset yet`,
+        passed && `${plural(passed, 'record')} will not be read in partitions without a committed offset`,
     ];
-    return `${effects.filter(Boolean).join(', and ') || 'No record is skipped or read again'}.`;
+    return `${effects.filter(Boolean).join(', and ') || 'No records will be skipped or read again'}.`;
 }

@@ -113,12 +113,13 @@ export class RecordBrowser extends Page {
     }
 
     private nothingFound(searched: string) {
-        if (this.#records.value?.nextPageToken) return empty('Nothing so far', `${searched}. Next goes on from there.`);
+        if (this.#records.value?.nextPageToken) return empty('No matches yet', `${searched}. Select Next to continue.`);
         if (parameter('q')) return empty('No record matches', `${searched}.`);
-        if (this.awaitsTransaction) return empty('No records here yet', 'Those behind an open transaction are shown when it has ended.');
+        if (this.awaitsTransaction)
+            return empty('No records here yet', 'Records after the last stable offset appear when the open transaction ends.');
         if (parameter('at') || parameter('partition') || parameter('page'))
-            return empty('No records here', 'Try another partition, or an earlier start.');
-        return empty('No records yet', 'Write one, and it shows up here.', `echo hello | raftlog produce ${this.topic}`);
+            return empty('No records here', 'Try another partition, or an earlier time or offset.');
+        return empty('No records yet', 'Produce a record to see it here.', `echo hello | raftlog produce ${this.topic}`);
     }
 }
 

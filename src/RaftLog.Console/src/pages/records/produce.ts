@@ -27,19 +27,19 @@ export class ProduceDialog extends FormDialog {
             ${field(
                 'Value',
                 html`<textarea name="value" class="mono" rows="6"></textarea>`,
-                'Consumers read this record like any other, and it cannot be taken back.',
+                'Consumers read this record like any other. This cannot be undone.',
             )}
             <div class="fields">
                 ${field('Key', html`<input name="key" placeholder="None" />`)}
                 ${field(
                     'Partition',
-                    html`<input name="partition" type="number" min="0" max=${this.partitions - 1} placeholder="By the key, or any" />`,
+                    html`<input name="partition" type="number" min="0" max=${this.partitions - 1} placeholder="Key hash, or random" />`,
                 )}
             </div>
             ${field(
                 'Headers',
                 html`<textarea name="headers" class="mono" rows="2" placeholder="name=value"></textarea>`,
-                'One on each line.',
+                'One name=value pair per line.',
             )}
         `;
     }

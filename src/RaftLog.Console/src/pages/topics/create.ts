@@ -13,13 +13,13 @@ export class CreateTopicDialog extends FormDialog {
         return html`
             ${field('Name', html`<input name="name" required />`, 'Letters, digits, dots, hyphens and underscores.')}
             <div class="fields">
-                ${field('Partitions', html`<input name="partitions" type="number" min="1" placeholder="The cluster's default" />`)}
-                ${field('Replicas', html`<input name="replicas" type="number" min="1" placeholder="The cluster's default" />`)}
+                ${field('Partitions', html`<input name="partitions" type="number" min="1" placeholder="Cluster default" />`)}
+                ${field('Replication factor', html`<input name="replicas" type="number" min="1" placeholder="Cluster default" />`)}
             </div>
             ${field(
                 'Configs',
                 html`<textarea name="configs" class="mono" rows="3" placeholder="retention.ms=86400000"></textarea>`,
-                'One on each line.',
+                'One name=value pair per line.',
             )}
         `;
     }

@@ -64,5 +64,5 @@ export function topicStatus({ leaderless, underReplicated }: TopicSummary) {
 }
 
 export function noTopics() {
-    return empty('No topics yet', 'Write a first record, and it shows up here.', 'echo hello | raftlog produce greetings');
+    return empty('No topics yet', 'Produce a record to create the first topic.', 'echo hello | raftlog produce greetings');
 }

@@ -42,8 +42,8 @@ export class TopicPage extends Page {
             this.produced ? this.receipt(this.produced) : nothing,
             answer(this.#topic, (topic) => [
                 figures(
-                    ['Records', count(topic.summary.records), 'by offsets'],
-                    ['Size', bytes(topic.summary.bytes), 'one copy'],
+                    ['Records', count(topic.summary.records), 'estimated'],
+                    ['Size', bytes(topic.summary.bytes), 'per replica'],
                     ['Partitions', count(topic.summary.partitions)],
                     ['Replicas', count(topic.summary.replicationFactor)],
                     ['Cleanup', topic.summary.cleanupPolicy ?? unknown],
@@ -58,7 +58,7 @@ export class TopicPage extends Page {
         switch (this.tab) {
             case 'partitions':
                 return html`
-                    ${card('Where the replicas are', placement(partitions), replicaLegend())}
+                    ${card('Replica placement', placement(partitions), replicaLegend())}
                     <div class="card">${pagedTable(partitionTable(partitions), partitions)}</div>
                 `;
             case 'groups':
@@ -74,7 +74,7 @@ export class TopicPage extends Page {
         return notice(
             'good',
             html`
-                The record is in partition ${record.partition} at offset ${record.offset}.
+                Produced to partition ${record.partition} at offset ${record.offset}.
                 <a href=${recordHref(this.name, record)}>Show it</a>
             `,
         );
@@ -111,7 +111,7 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
                 look: 'number minor',
             },
             numbers('Size', (one) => one.bytes, { sort: 'bytes', look: 'minor', cell: (one) => meter(bytes(one.bytes), one.bytes, most) }),
-            { title: 'Why', cell: explainButton },
+            { title: 'Diagnosis', cell: explainButton },
         ],
     };
 }
