@@ -3,19 +3,19 @@ import { eventually } from './cluster.js';
 
 const counts = { passed: 0, failed: 0 };
 
-/** The browser logs every answer that is no success, and a broker may always ask for patience. */
-const patience = /status of 503/;
+/** The browser logs every error response, and a broker may return 503 at any time. */
+const retriable = /status of 503/;
 
 /**
  * Passes when `steps` do, and the tab has no complaint meanwhile.
  * @param expected Complaints that the steps provoke.
  */
-export async function check(name, tab, steps, expected = patience) {
+export async function check(name, tab, steps, expected = retriable) {
     try {
         await steps();
-        if (expected !== patience) await tab.goto('about:blank');
+        if (expected !== retriable) await tab.goto('about:blank');
         assert.deepEqual(
-            tab.complaints.filter((complaint) => !patience.test(complaint) && !expected.test(complaint)),
+            tab.complaints.filter((complaint) => !retriable.test(complaint) && !expected.test(complaint)),
             [],
         );
         counts.passed++;

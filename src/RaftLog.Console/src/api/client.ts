@@ -1,4 +1,4 @@
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 
 /** A failed request, with the broker's error message if there was a response. */
 export class Problem extends Error {
@@ -10,13 +10,13 @@ export class Problem extends Error {
         super(detail);
     }
 
-    get isPassing(): boolean {
+    get isRetriable(): boolean {
         return this.status === 0 || this.status === 429 || this.status >= 500;
     }
 }
 
 export function get<T>(path: string, signal: AbortSignal): Promise<T> {
-    return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(patienceMs)]) }, 'The broker is not responding.');
+    return send(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) }, 'The broker is not responding.');
 }
 
 export function post<T>(path: string, body: object): Promise<T> {
@@ -24,26 +24,26 @@ export function post<T>(path: string, body: object): Promise<T> {
         method: 'POST',
         headers: { 'Content-Type': 'application/json' },
         body: JSON.stringify(body),
-        signal: AbortSignal.timeout(2 * patienceMs),
+        signal: AbortSignal.timeout(2 * timeoutMs),
     };
-    const doubt = 'dryRun' in body && body.dryRun ? '' : ' The change may still have been applied, so check before you retry.';
-    return send(path, request, `The broker did not respond.${doubt}`);
+    const outcomeWarning = 'dryRun' in body && body.dryRun ? '' : ' The change may still have been applied, so check before you retry.';
+    return send(path, request, `The broker did not respond.${outcomeWarning}`);
 }
 
 /** Rejects only with a {@link Problem}. */
-async function send<T>(path: string, request: RequestInit, silence: string): Promise<T> {
+async function send<T>(path: string, request: RequestInit, noResponseMessage: string): Promise<T> {
     // Do not resolve against the document's URL: it may contain credentials, which fetch rejects.
     const response = await fetch(new URL(`api/v1/${path}`, location.origin + location.pathname), request).catch(() => {
-        throw new Problem(0, silence);
+        throw new Problem(0, noResponseMessage);
     });
     const body = await response.json().catch(() => undefined);
-    if (!response.ok) throw new Problem(response.status, body?.detail ?? body?.title ?? wordsFor(response.status));
-    if (body === undefined) throw new Problem(0, silence);
+    if (!response.ok) throw new Problem(response.status, body?.detail ?? body?.title ?? messageFor(response.status));
+    if (body === undefined) throw new Problem(0, noResponseMessage);
     return body;
 }
 
 /** Describes errors that come from the admin endpoint's access control or a proxy, rather than from the API. */
-function wordsFor(status: number): string {
+function messageFor(status: number): string {
     if (status === 401) return 'Reload this page to authenticate.';
     if (status === 403) return 'Access denied. The console requires at least the Describe permission on the cluster.';
     return `The request failed with HTTP status ${status}.`;

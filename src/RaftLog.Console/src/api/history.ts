@@ -1,7 +1,7 @@
 import type { Timing, Traffic } from './shapes';
 import { sum } from '../text/format';
 
-const keptMs = 10 * 60_000;
+const retentionMs = 10 * 60_000;
 
 /** Samples further apart than this are drawn with a gap: the tab was hidden, or the broker was unreachable. */
 const gapMs = 30_000;
@@ -19,7 +19,7 @@ export class History<Name extends string> {
     }
 
     add(values: Record<Name, number | null>, time = Date.now()): void {
-        this.#samples = this.#samples.filter((sample) => sample.time > time - keptMs && sample.time < time);
+        this.#samples = this.#samples.filter((sample) => sample.time > time - retentionMs && sample.time < time);
         const last = this.#samples.at(-1);
         if (last && time - last.time > gapMs) this.#samples.push({ time: last.time + 1 });
         this.#samples.push({ time, values });

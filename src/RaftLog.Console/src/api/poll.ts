@@ -1,25 +1,25 @@
 import type { ReactiveController, ReactiveElement } from 'lit';
 import { get, Problem } from './client';
 
-const pauseMinMs = 2000;
-const pauseMaxMs = 30_000;
-const versionLookMs = 250;
+const intervalMinMs = 2000;
+const intervalMaxMs = 30_000;
+const versionCheckMs = 250;
 
 /** After two slow responses in a row, the interval grows to this multiple of the latency, to spare a busy broker. */
-const pausePerAnswer = 20;
-const earnedMaxMs = 10_000;
+const backoffFactor = 20;
+const backoffMaxMs = 10_000;
 
 /** An obsolete request gets this long to finish before it is aborted, so that the next keystroke can reuse its connection. */
 const graceMs = 250;
 
 export interface PollOptions<T> {
     /** The minimum interval after this response. */
-    readonly pauseMs?: (value: T) => number;
+    readonly intervalMs?: (value: T) => number;
     /** Whether to poll again after a response. Retriable errors are always retried. */
     readonly repeats?: () => boolean;
     /** A change indicator from another source. Polling is skipped while it has the same value as before the last request. */
     readonly version?: () => string | undefined;
-    readonly answered?: (value: T) => void;
+    readonly onResponse?: (value: T) => void;
 }
 
 /** Polls one API path for a view: one request at a time, and none while the view is disconnected or its tab is hidden. */
@@ -31,12 +31,12 @@ export class Poll<T> implements ReactiveController {
     /** The error of the latest request, if it failed. */
     problem?: Problem;
 
-    #wanted?: string;
-    #answered?: string;
+    #requestedPath?: string;
+    #loadedPath?: string;
     #version?: string;
     #request?: AbortController;
     #timer?: number;
-    #tookMs = 0;
+    #latencyMs = 0;
 
     /** @param path Relative to `api/v1/`. Evaluated before each render; nothing is loaded while it returns undefined. */
     constructor(
@@ -49,7 +49,7 @@ export class Poll<T> implements ReactiveController {
 
     /** True while the value belongs to a previous search, sort order or page. It stays visible to avoid flicker while typing. */
     get isOutdated(): boolean {
-        return this.#answered !== this.#wanted;
+        return this.#loadedPath !== this.#requestedPath;
     }
 
     hostConnected(): void {
@@ -59,77 +59,77 @@ export class Poll<T> implements ReactiveController {
     hostDisconnected(): void {
         document.removeEventListener('visibilitychange', this.#visibilityChanged);
         this.#stop();
-        this.#wanted = undefined;
+        this.#requestedPath = undefined;
     }
 
     hostUpdate(): void {
         const path = this.host.isConnected ? this.path() : undefined;
-        if (path !== this.#wanted) {
-            this.#wanted = path;
+        if (path !== this.#requestedPath) {
+            this.#requestedPath = path;
             this.problem = undefined;
             if (this.#request) this.#timer ??= setTimeout(() => this.refresh(), graceMs);
             else void this.refresh();
-        } else if (!this.#request && this.#timer === undefined && this.#goesOn) {
-            this.#askAgain(pauseMinMs);
+        } else if (!this.#request && this.#timer === undefined && this.#shouldPoll) {
+            this.#schedule(intervalMinMs);
         }
     }
 
     refresh(): Promise<void> {
-        return this.#ask(false);
+        return this.#load(false);
     }
 
-    async #ask(isRepeat: boolean): Promise<void> {
+    async #load(isRepeat: boolean): Promise<void> {
         this.#stop();
-        const path = this.#wanted;
+        const path = this.#requestedPath;
         if (path === undefined || document.hidden) return;
         const { signal } = (this.#request = new AbortController());
         const [started, version] = [performance.now(), this.options.version?.()];
-        const answer = await get<T>(path, signal).catch((problem: Problem) => problem);
+        const response = await get<T>(path, signal).catch((problem: Problem) => problem);
         if (signal.aborted) return;
-        if (path !== this.#wanted) return this.refresh();
+        if (path !== this.#requestedPath) return this.refresh();
 
         this.#stop();
         // Polling was paused while the request was in flight. Do not replace the data that the user is reading.
-        if (isRepeat && !this.#goesOn) return;
-        this.#take(answer);
-        this.#version = answer instanceof Problem ? undefined : version;
-        const tookMs = performance.now() - started;
-        const earned = Math.min(earnedMaxMs, pausePerAnswer * Math.min(tookMs, this.#tookMs));
-        this.#tookMs = tookMs;
-        const wished = answer instanceof Problem ? 0 : Math.max(earned, this.options.pauseMs?.(answer) ?? 0);
-        if (this.#goesOn) this.#askAgain(Math.min(pauseMaxMs, Math.max(pauseMinMs, wished)));
+        if (isRepeat && !this.#shouldPoll) return;
+        this.#applyResponse(response);
+        this.#version = response instanceof Problem ? undefined : version;
+        const latencyMs = performance.now() - started;
+        const backoffMs = Math.min(backoffMaxMs, backoffFactor * Math.min(latencyMs, this.#latencyMs));
+        this.#latencyMs = latencyMs;
+        const desiredMs = response instanceof Problem ? 0 : Math.max(backoffMs, this.options.intervalMs?.(response) ?? 0);
+        if (this.#shouldPoll) this.#schedule(Math.min(intervalMaxMs, Math.max(intervalMinMs, desiredMs)));
         this.host.requestUpdate();
     }
 
     /** Failed authentication is not retried, because the broker would treat that as password guessing. */
-    get #goesOn(): boolean {
-        if (this.#wanted === undefined || this.problem?.status === 401) return false;
-        return (this.options.repeats?.() ?? true) || (this.problem?.isPassing ?? this.isOutdated);
+    get #shouldPoll(): boolean {
+        if (this.#requestedPath === undefined || this.problem?.status === 401) return false;
+        return (this.options.repeats?.() ?? true) || (this.problem?.isRetriable ?? this.isOutdated);
     }
 
     get #isCurrent(): boolean {
         return !this.isOutdated && this.#version !== undefined && this.#version === this.options.version?.();
     }
 
-    #take(answer: T | Problem): void {
-        if (answer instanceof Problem) {
-            this.problem = answer;
-            if (!answer.isPassing || this.isOutdated) this.value = this.#answered = undefined;
+    #applyResponse(response: T | Problem): void {
+        if (response instanceof Problem) {
+            this.problem = response;
+            if (!response.isRetriable || this.isOutdated) this.value = this.#loadedPath = undefined;
             return;
         }
         this.problem = undefined;
-        this.value = answer;
+        this.value = response;
         this.at = Date.now();
-        this.#answered = this.#wanted;
-        this.options.answered?.(answer);
+        this.#loadedPath = this.#requestedPath;
+        this.options.onResponse?.(response);
     }
 
-    #askAgain(pauseMs: number): void {
+    #schedule(intervalMs: number): void {
         this.#timer = setTimeout(() => {
-            if (!this.#goesOn) this.#stop();
-            else if (this.#isCurrent) this.#askAgain(versionLookMs);
-            else void this.#ask(true);
-        }, pauseMs);
+            if (!this.#shouldPoll) this.#stop();
+            else if (this.#isCurrent) this.#schedule(versionCheckMs);
+            else void this.#load(true);
+        }, intervalMs);
     }
 
     #stop(): void {
@@ -140,6 +140,6 @@ export class Poll<T> implements ReactiveController {
 
     readonly #visibilityChanged = () => {
         if (document.hidden) this.#stop();
-        else if (this.#goesOn) void this.#ask(true);
+        else if (this.#shouldPoll) void this.#load(true);
     };
 }

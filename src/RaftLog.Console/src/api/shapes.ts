@@ -6,11 +6,11 @@ export type Long = string;
 export type Severity = 'info' | 'warning' | 'error';
 
 /** A response collected from several brokers, with a list of the missing data. */
-export interface Gathered {
+export interface PartialResponse {
     missing: { broker: number | null; reason: string }[];
 }
 
-export interface Items<T> extends Gathered {
+export interface Items<T> extends PartialResponse {
     items: T[];
 }
 
@@ -19,7 +19,7 @@ export interface Paged<T> extends Items<T> {
     nextPageToken: string | null;
 }
 
-export interface Overview extends Gathered {
+export interface Overview extends PartialResponse {
     clusterId: string | null;
     version: string;
     broker: number;
@@ -87,7 +87,7 @@ export interface TopicSummary {
     underReplicated: number;
 }
 
-export interface Topic extends Gathered {
+export interface Topic extends PartialResponse {
     summary: TopicSummary;
     partitions: Partition[];
 }
@@ -158,7 +158,7 @@ export interface GroupSummary {
     lag: number | null;
 }
 
-export interface Group extends Gathered, Omit<GroupSummary, 'members' | 'topics'> {
+export interface Group extends PartialResponse, Omit<GroupSummary, 'members' | 'topics'> {
     assignor: string | null;
     members: Member[];
     positions: Position[];
@@ -180,7 +180,7 @@ export interface Position {
     member: string | null;
 }
 
-export interface OffsetMove {
+export interface OffsetReset {
     obstacle: string | null;
     partitions: {
         partition: number;
@@ -215,7 +215,7 @@ export interface ClusterEvent {
     group: string | null;
 }
 
-export interface Explanation extends Gathered {
+export interface Explanation extends PartialResponse {
     answer: string;
     causes: Cause[];
     watchedMs: number;

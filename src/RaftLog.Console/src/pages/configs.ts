@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import { Poll } from '../api/poll';
-import type { Config, Gathered } from '../api/shapes';
-import { answer, caveats } from '../parts/answer';
+import type { Config, PartialResponse } from '../api/shapes';
+import { renderResponse, dataWarnings } from '../parts/response';
 import { empty, filterBox, tag, toggle } from '../parts/blocks';
 import { Page } from '../parts/page';
 import { pagedTable, type Table } from '../parts/table';
@@ -19,9 +19,9 @@ const configs: Table<Config> = {
         {
             title: 'Name',
             cell: ({ name, documentation }) => html`<code>${name}</code> <small class="quiet minor">${documentation}</small>`,
-            look: 'prose',
+            classes: 'prose',
         },
-        { title: 'Value', cell: valueOf, look: 'loose' },
+        { title: 'Value', cell: valueOf, classes: 'loose' },
         { title: 'Source', cell: ({ source }) => tag(sources[source], source === 'default' ? 'quiet' : 'accent') },
     ],
     empty: empty('No config matches'),
@@ -33,7 +33,9 @@ export class Configs extends Page {
     /** The topic's or the broker's path in the API. */
     @property() owner = '';
 
-    readonly #configs = new Poll<{ items: Config[] } & Partial<Gathered>>(this, () => `${this.owner}/configs`, { pauseMs: () => 5000 });
+    readonly #configs = new Poll<{ items: Config[] } & Partial<PartialResponse>>(this, () => `${this.owner}/configs`, {
+        intervalMs: () => 5000,
+    });
 
     protected override render() {
         const isDefault = (config: Config) => config.source === 'default';
@@ -43,8 +45,8 @@ export class Configs extends Page {
             items.filter(isWanted).sort((a, b) => Number(isDefault(a)) - Number(isDefault(b)) || a.name.localeCompare(b.name));
         return html`
             <div class="toolbar">${filterBox('Search configs')} ${toggle('Hide defaults', 'set')}</div>
-            ${caveats(this.#configs)}
-            <div class="card">${answer(this.#configs, ({ items }) => pagedTable(configs, rows(items)))}</div>
+            ${dataWarnings(this.#configs)}
+            <div class="card">${renderResponse(this.#configs, ({ items }) => pagedTable(configs, rows(items)))}</div>
         `;
     }
 }

@@ -1,9 +1,9 @@
 import { html } from 'lit';
 import { customElement } from 'lit/decorators.js';
-import { pace } from '../api/pace';
+import { pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
 import type { Disk, Items } from '../api/shapes';
-import { answer, caveats } from '../parts/answer';
+import { renderResponse, dataWarnings } from '../parts/response';
 import { card, link, meter, status } from '../parts/blocks';
 import { heading, Page } from '../parts/page';
 import { table } from '../parts/table';
@@ -12,13 +12,13 @@ import { bytes, largest } from '../text/format';
 
 @customElement('rl-disks')
 export class DisksPage extends Page {
-    readonly #disks = new Poll<Items<Disk>>(this, () => 'disks', { pauseMs: () => Math.max(5000, pace.sums()) });
+    readonly #disks = new Poll<Items<Disk>>(this, () => 'disks', { intervalMs: () => Math.max(5000, pollInterval.sums()) });
 
     protected override render() {
         return [
             heading('Disks'),
-            caveats(this.#disks),
-            answer(this.#disks, ({ items }) => html`<div class="columns narrow">${items.map(diskCard)}</div>`),
+            dataWarnings(this.#disks),
+            renderResponse(this.#disks, ({ items }) => html`<div class="columns narrow">${items.map(diskCard)}</div>`),
         ];
     }
 }
@@ -33,9 +33,9 @@ function diskCard(disk: Disk) {
                 {
                     title: 'Largest partitions',
                     cell: (one) => link(`${one.topic}/${one.partition}`, ['topics', one.topic, 'partitions']),
-                    look: 'fill',
+                    classes: 'fill',
                 },
-                { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), look: 'number' },
+                { title: 'Size', cell: (one) => meter(bytes(one.bytes), one.bytes, most), classes: 'number' },
             ],
         },
         disk.largest,

@@ -1,7 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
 import type { ClusterEvent } from '../api/shapes';
-import { caveats } from '../parts/answer';
+import { dataWarnings } from '../parts/response';
 import { choice, empty, filterBox, link, severity, severityTones, type Options } from '../parts/blocks';
 import { Listing } from '../parts/listing';
 import { heading, Page } from '../parts/page';
@@ -28,13 +28,13 @@ const events: Table<ClusterEvent> = {
         {
             title: 'Time',
             cell: when,
-            look: 'quiet',
+            classes: 'quiet',
         },
         { title: 'Level', cell: ({ level }) => severity(level) },
-        { title: 'Kind', cell: ({ kind }) => words(kind), look: 'minor' },
-        { title: 'Message', cell: ({ message }) => visible(message), look: 'prose' },
-        { title: 'Resource', cell: about, look: 'minor name' },
-        { title: 'Reported by', cell: ({ broker }) => link(`Broker ${broker}`, ['brokers', String(broker)]), look: 'minor' },
+        { title: 'Kind', cell: ({ kind }) => words(kind), classes: 'minor' },
+        { title: 'Message', cell: ({ message }) => visible(message), classes: 'prose' },
+        { title: 'Resource', cell: about, classes: 'minor name' },
+        { title: 'Reported by', cell: ({ broker }) => link(`Broker ${broker}`, ['brokers', String(broker)]), classes: 'minor' },
     ],
     empty: empty('No matching events', 'Each broker keeps its recent events in memory until it stops.'),
 };
@@ -51,7 +51,7 @@ export class EventsPage extends Page {
         return html`
             ${heading('Events')}
             <div class="toolbar">${filterBox('Search events')} ${choice('Kind', 'kind', kinds)} ${choice('Level', 'level', levels)}</div>
-            ${caveats(this.#events)} ${this.#events.show('event', events)}
+            ${dataWarnings(this.#events)} ${this.#events.show('event', events)}
         `;
     }
 }

@@ -2,9 +2,9 @@ import { html, nothing } from 'lit';
 import { customElement, state } from 'lit/decorators.js';
 import { get, Problem } from '../api/client';
 import type { Cause, Explanation } from '../api/shapes';
-import { caveats } from '../parts/answer';
+import { dataWarnings } from '../parts/response';
 import { commandLine, notice, severity } from '../parts/blocks';
-import { leadHere } from '../parts/command';
+import { withBootstrapServer } from '../parts/command';
 import { Dialog } from '../parts/dialog';
 import { visible } from '../text/decode';
 import { duration } from '../text/format';
@@ -25,7 +25,7 @@ export class ExplainDialog extends Dialog {
 
     override connectedCallback(): void {
         super.connectedCallback();
-        void this.ask();
+        void this.load();
     }
 
     protected override render() {
@@ -35,10 +35,10 @@ export class ExplainDialog extends Dialog {
                 <div class="stack">
                     <h2 id="dialog-heading">${visible(this.heading)}</h2>
                     <div class="stack" aria-live="polite">
-                        ${outcome ? told(outcome) : html`<p class="quiet">Sampling the brokers for a few seconds…</p>`}
+                        ${outcome ? renderOutcome(outcome) : html`<p class="quiet">Sampling the brokers for a few seconds…</p>`}
                     </div>
                     <div class="actions">
-                        <button aria-disabled=${!outcome} @click=${() => outcome && this.ask()}>Sample again</button>
+                        <button aria-disabled=${!outcome} @click=${() => outcome && this.load()}>Sample again</button>
                         <button autofocus @click=${this.close}>Close</button>
                     </div>
                 </div>
@@ -46,18 +46,18 @@ export class ExplainDialog extends Dialog {
         `;
     }
 
-    private async ask(): Promise<void> {
+    private async load(): Promise<void> {
         this.outcome = undefined;
         const path = `explain/${this.subject.map(encodeURIComponent).join('/')}`;
-        this.outcome = await get<Explanation>(path, this.presence).catch((problem: Problem) => problem);
+        this.outcome = await get<Explanation>(path, this.disconnectSignal).catch((problem: Problem) => problem);
     }
 }
 
-function told(outcome: Explanation | Problem) {
+function renderOutcome(outcome: Explanation | Problem) {
     if (outcome instanceof Problem) return notice('bad', visible(outcome.message));
     return html`
         <p>${visible(outcome.answer)}</p>
-        ${outcome.causes.map(cause)} ${caveats({ value: outcome, at: 0 })}
+        ${outcome.causes.map(cause)} ${dataWarnings({ value: outcome, at: 0 })}
         <p class="quiet">Sampled for ${duration(outcome.watchedMs)}.</p>
     `;
 }
@@ -70,7 +70,7 @@ function cause({ severity: level, message, evidence, advice, command }: Cause) {
             <ul class="quiet">
                 ${evidence.map((seen) => html`<li>${visible(seen)}</li>`)}
             </ul>
-            <p>${visible(leadHere(advice))}</p>
+            <p>${visible(withBootstrapServer(advice))}</p>
             ${command ? commandLine(command) : nothing}
         </section>
     `;

@@ -1,15 +1,15 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../api/cluster';
-import { pace } from '../api/pace';
+import { pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
 import type { Broker, ClusterEvent, GroupSummary, Items, Overview, Paged, TopicSummary } from '../api/shapes';
-import { answer, caveats } from '../parts/answer';
+import { renderResponse, dataWarnings } from '../parts/response';
 import { card, figures } from '../parts/blocks';
-import { leadHere } from '../parts/command';
+import { withBootstrapServer } from '../parts/command';
 import { icon } from '../parts/icons';
 import { heading, Page } from '../parts/page';
-import { FirstShown } from '../parts/shown';
+import { FirstPaint } from '../parts/shown';
 import { table } from '../parts/table';
 import { href } from '../shell/route';
 import { visible } from '../text/decode';
@@ -26,23 +26,25 @@ const verdicts = { healthy: ['good', 'healthy'], degraded: ['warn', 'degraded'],
 const cardRows = 5;
 
 /** The minimum interval for requests that scan every topic or group. */
-const seldomMs = 15_000;
+const slowIntervalMs = 15_000;
 
 /** The cards share one page's CPU budget, so each polls half as often as the page that it summarizes. */
-const aside = (leastMs: number, ownPageMs: number) => Math.max(leastMs, 2 * ownPageMs);
+const cardIntervalMs = (leastMs: number, ownPageMs: number) => Math.max(leastMs, 2 * ownPageMs);
 
 @customElement('rl-overview')
 export class OverviewPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #health = new FirstShown(this, () => this.cluster.overview.value !== undefined);
-    readonly #brokers = new Poll<Items<Broker>>(this, this.#health.thenAsk('brokers'), { pauseMs: () => aside(5000, pace.sums()) });
-    readonly #events = new Poll<Paged<ClusterEvent>>(this, this.#health.thenAsk('events?limit=4'), { pauseMs: () => 5000 });
-    readonly #topics = new Poll<Paged<TopicSummary>>(this, this.#health.thenAsk(`topics?sort=-bytes&limit=${cardRows}`), {
-        pauseMs: () => aside(seldomMs, pace.replicas()),
+    readonly #health = new FirstPaint(this, () => this.cluster.overview.value !== undefined);
+    readonly #brokers = new Poll<Items<Broker>>(this, this.#health.deferredPath('brokers'), {
+        intervalMs: () => cardIntervalMs(5000, pollInterval.sums()),
     });
-    readonly #groups = new Poll<Paged<GroupSummary>>(this, this.#health.thenAsk(`groups?sort=-lag&limit=${cardRows}`), {
-        pauseMs: ({ total = 0 }) => aside(seldomMs, pace.lags(total)),
+    readonly #events = new Poll<Paged<ClusterEvent>>(this, this.#health.deferredPath('events?limit=4'), { intervalMs: () => 5000 });
+    readonly #topics = new Poll<Paged<TopicSummary>>(this, this.#health.deferredPath(`topics?sort=-bytes&limit=${cardRows}`), {
+        intervalMs: () => cardIntervalMs(slowIntervalMs, pollInterval.replicas()),
+    });
+    readonly #groups = new Poll<Paged<GroupSummary>>(this, this.#health.deferredPath(`groups?sort=-lag&limit=${cardRows}`), {
+        intervalMs: ({ total = 0 }) => cardIntervalMs(slowIntervalMs, pollInterval.lags(total)),
     });
     #seen?: string;
 
@@ -61,9 +63,9 @@ export class OverviewPage extends Page {
             heading('Overview', {
                 actions: id ? html`<span class="quiet minor">Cluster <code>${id}</code></span>` : nothing,
             }),
-            answer(overview, (value) => [
+            renderResponse(overview, (value) => [
                 health(value, overview.problem === undefined),
-                caveats(overview, this.#topics, this.#groups, this.#brokers, this.#events),
+                dataWarnings(overview, this.#topics, this.#groups, this.#brokers, this.#events),
                 value.counts.topics === 0 ? html`<div class="card">${noTopics()}</div>` : nothing,
                 this.figures(value),
                 trafficCharts(traffic.cluster, explainLatency()),
@@ -87,12 +89,14 @@ export class OverviewPage extends Page {
 
     private lists({ counts }: Overview) {
         const all = (section: string) => html`<a href=${href([section])}>All ${section}</a>`;
-        const topics = answer(this.#topics, ({ items }) => table(brief(topicTable(items), 'Topic', 'Records', 'Size'), items));
-        const groups = answer(this.#groups, ({ items }) => table(brief(groupTable(items), 'Group', 'State', 'Lag'), items));
-        const brokers = answer(this.#brokers, ({ items }) =>
-            table(brief(brokerTable(items, this.cluster.traffic), 'Broker', 'State', 'In', 'Leaders'), items),
+        const topics = renderResponse(this.#topics, ({ items }) =>
+            table(withColumns(topicTable(items), 'Topic', 'Records', 'Size'), items),
         );
-        const events = answer(this.#events, ({ items }) => timeline(items));
+        const groups = renderResponse(this.#groups, ({ items }) => table(withColumns(groupTable(items), 'Group', 'State', 'Lag'), items));
+        const brokers = renderResponse(this.#brokers, ({ items }) =>
+            table(withColumns(brokerTable(items, this.cluster.traffic), 'Broker', 'State', 'In', 'Leaders'), items),
+        );
+        const events = renderResponse(this.#events, ({ items }) => timeline(items));
         const row = (...cards: unknown[]) => html`<div class="columns">${cards}</div>`;
         return [
             counts.topics === 0
@@ -104,7 +108,7 @@ export class OverviewPage extends Page {
 }
 
 /** Reduces a table to the given columns, and disables sorting. */
-function brief<T extends { columns: readonly { title: string }[] }>(whole: T, ...titles: string[]): T {
+function withColumns<T extends { columns: readonly { title: string }[] }>(whole: T, ...titles: string[]): T {
     return { ...whole, sort: undefined, columns: whole.columns.filter((column) => titles.includes(column.title)) };
 }
 
@@ -132,7 +136,7 @@ function health({ health, problems, counts, controller }: Overview, isCurrent: b
                 <ul>
                     ${problems.map(
                         ({ message, advice }) =>
-                            html`<li>${visible(message)} <span class="quiet">${visible(leadHere(advice ?? ''))}</span></li>`,
+                            html`<li>${visible(message)} <span class="quiet">${visible(withBootstrapServer(advice ?? ''))}</span></li>`,
                     )}
                 </ul>
             </div>

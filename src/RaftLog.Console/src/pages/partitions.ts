@@ -69,7 +69,7 @@ export function replicaLegend() {
     };
     return html`
         <span class="replica-legend">
-            ${Object.entries(kinds).map(([look, text]) => html`<span><span class="replica ${look}"></span> ${text}</span>`)}
+            ${Object.entries(kinds).map(([classes, text]) => html`<span><span class="replica ${classes}"></span> ${text}</span>`)}
         </span>
     `;
 }

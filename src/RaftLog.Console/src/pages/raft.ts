@@ -1,13 +1,13 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
-import { pace } from '../api/pace';
+import { pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
 import type { Broker, ClusterEvent, Items, Paged, Partition, Raft } from '../api/shapes';
-import { answer, caveats } from '../parts/answer';
+import { renderResponse, dataWarnings } from '../parts/response';
 import { card, empty, filterBox, link, status, tag, toggle } from '../parts/blocks';
 import { Listing } from '../parts/listing';
 import { heading, Page } from '../parts/page';
-import { FirstShown } from '../parts/shown';
+import { FirstPaint } from '../parts/shown';
 import { numbers, table, type Table } from '../parts/table';
 import { href, parameter } from '../shell/route';
 import { count, unknown, words } from '../text/format';
@@ -22,26 +22,26 @@ export class RaftPage extends Page {
         this,
         () => 'raft',
         () => ({ sort: parameter('sort') || '-term', troubled: parameter('troubled') && 'true' }),
-        { pauseMs: () => (parameter('sort').endsWith('lag') ? pace.replicas() : pace.sums()), rowsInSight: 8 },
+        { intervalMs: () => (parameter('sort').endsWith('lag') ? pollInterval.replicas() : pollInterval.sums()), visibleRows: 8 },
     );
-    readonly #members = new FirstShown(this, () => (this.#raft.value ?? this.#raft.problem) !== undefined);
-    readonly #brokers = new Poll<Items<Broker>>(this, this.#members.thenAsk('brokers'), { pauseMs: pace.sums });
-    readonly #elections = new Poll<Paged<ClusterEvent>>(this, this.#members.thenAsk('events?kind=election&limit=4'), {
-        pauseMs: () => 5000,
+    readonly #members = new FirstPaint(this, () => (this.#raft.value ?? this.#raft.problem) !== undefined);
+    readonly #brokers = new Poll<Items<Broker>>(this, this.#members.deferredPath('brokers'), { intervalMs: pollInterval.sums });
+    readonly #elections = new Poll<Paged<ClusterEvent>>(this, this.#members.deferredPath('events?kind=election&limit=4'), {
+        intervalMs: () => 5000,
     });
 
     protected override render() {
         const metadata = this.#raft.value?.metadata;
         const progress = metadata && `Term ${count(metadata.term)} · commit index ${metadata.commitIndex ?? unknown}`;
-        const latest = answer(this.#elections, ({ items }) => timeline(items, 'No leader changes since the brokers started.'));
+        const latest = renderResponse(this.#elections, ({ items }) => timeline(items, 'No leader changes since the brokers started.'));
         return html`
-            ${heading('Raft')} ${caveats(this.#raft, this.#brokers)}
+            ${heading('Raft')} ${dataWarnings(this.#raft, this.#brokers)}
             <div class="columns">
-                ${card('Metadata group', answer(this.#raft, members), progress)}
-                ${card('Follower lag', answer(this.#brokers, followers), 'in log entries')}
+                ${card('Metadata group', renderResponse(this.#raft, members), progress)}
+                ${card('Follower lag', renderResponse(this.#brokers, followers), 'in log entries')}
             </div>
             <div class="columns">
-                ${card('Elections', answer(this.#raft, elections), "since each broker's start")}
+                ${card('Elections', renderResponse(this.#raft, elections), "since each broker's start")}
                 ${card('Latest elections', latest, html`<a href=${href(['events'], { kind: 'election' })}>All elections</a>`)}
             </div>
             <div class="toolbar">
@@ -60,7 +60,7 @@ function partitions(): Table<Partition> {
         key: nameOf,
         sort: '-term',
         columns: [
-            { title: 'Partition', cell: (one) => link(nameOf(one), ['topics', one.topic, 'partitions']), sort: 'name', look: 'fill' },
+            { title: 'Partition', cell: (one) => link(nameOf(one), ['topics', one.topic, 'partitions']), sort: 'name', classes: 'fill' },
             ...raftColumns,
         ],
         empty: parameter('troubled')
@@ -84,7 +84,7 @@ function members({ metadata }: Raft) {
                 { title: 'Member', cell: (one) => brokerLink(one.broker) },
                 { title: 'Role', cell: role },
                 numbers('Term', (one) => one.term),
-                { title: 'Last index', cell: (one) => one.lastIndex ?? unknown, look: 'number minor' },
+                { title: 'Last index', cell: (one) => one.lastIndex ?? unknown, classes: 'number minor' },
                 numbers('Lag', (one) => one.lag),
             ],
         },
@@ -104,7 +104,7 @@ function followers({ items }: Items<Broker>) {
             key: (one) => one.id,
             columns: [
                 { title: 'Follower', cell: (one) => brokerLink(one.id) },
-                ...items.map((leader) => ({ title: `Leader ${leader.id}`, cell: (one: Broker) => lagOf(one, leader), look: 'number' })),
+                ...items.map((leader) => ({ title: `Leader ${leader.id}`, cell: (one: Broker) => lagOf(one, leader), classes: 'number' })),
             ],
         },
         items,

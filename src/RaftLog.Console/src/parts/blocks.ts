@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit';
 import { live } from 'lit/directives/live.js';
 import type { Severity } from '../api/shapes';
-import { href, parameter, refine, type Query } from '../shell/route';
+import { href, parameter, updateQuery, type Query } from '../shell/route';
 import { visible } from '../text/decode';
 import { words } from '../text/format';
 import './command';
@@ -106,14 +106,14 @@ export function filterBox(label: string) {
             placeholder=${label}
             spellcheck="false"
             .value=${live(parameter('q'))}
-            @input=${(event: Event) => refine({ q: valueOf(event), page: null })}
+            @input=${(event: Event) => updateQuery({ q: valueOf(event), page: null })}
         />
     `;
 }
 
 /** A check box for a parameter of the view. */
 export function toggle(label: string, name: string) {
-    const change = () => refine({ [name]: parameter(name) ? null : 1, page: null });
+    const change = () => updateQuery({ [name]: parameter(name) ? null : 1, page: null });
     return html`<label><input type="checkbox" .checked=${parameter(name) !== ''} @change=${change} />${label}</label>`;
 }
 
@@ -125,7 +125,7 @@ export function options(all: Options, chosen?: string) {
 
 /** A drop-down bound to a URL parameter. Changing it also applies `resets`, which clears dependent parameters. */
 export function choice(label: string, name: string, all: Options, resets: Query = { page: null }) {
-    const change = (event: Event) => refine({ ...resets, [name]: valueOf(event) });
+    const change = (event: Event) => updateQuery({ ...resets, [name]: valueOf(event) });
     return html`
         <label>
             ${label}

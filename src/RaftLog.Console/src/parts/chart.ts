@@ -26,7 +26,7 @@ export class Chart extends View {
     @property({ attribute: false }) times: readonly number[] = [];
     @property({ attribute: false }) lines: readonly Line[] = [];
     @property({ attribute: false }) format: (value: number) => string = String;
-    @state() private pointed: number | null = null;
+    @state() private cursorIndex: number | null = null;
     @query('.plot') private frame!: HTMLElement;
 
     #plot?: uPlot;
@@ -45,8 +45,8 @@ export class Chart extends View {
     }
 
     protected override render() {
-        const at = this.pointed ?? this.times.length - 1;
-        const time = this.pointed === null ? undefined : this.times[at];
+        const at = this.cursorIndex ?? this.times.length - 1;
+        const time = this.cursorIndex === null ? undefined : this.times[at];
         return html`
             <div class="legend">
                 ${this.lines.map(({ name, values }, i) => {
@@ -92,7 +92,7 @@ export class Chart extends View {
             padding: [12, 20, 0, 0],
             legend: { show: false },
             cursor: { y: false, drag: { x: false, y: false } },
-            hooks: { setCursor: [(plot) => (this.pointed = plot.cursor.idx ?? null)] },
+            hooks: { setCursor: [(plot) => (this.cursorIndex = plot.cursor.idx ?? null)] },
             scales: {
                 x: { range: () => this.span() },
                 y: { range: (_, __, most) => [0, Math.max(most * 1.15, this.steps === 'any' ? 1 : 4)] },
@@ -118,7 +118,7 @@ export class Chart extends View {
             stroke,
             width: 1.5,
             fill: isFilled ? stroke.replace(')', ', 0.1)') : undefined,
-            points: { show: false, size: 4, fill: stroke, filter: loners },
+            points: { show: false, size: 4, fill: stroke, filter: isolatedPoints },
         };
     }
 
@@ -143,7 +143,7 @@ export class Chart extends View {
 
     private step(event: KeyboardEvent): void {
         const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
-        if (by) this.point(this.times[(this.pointed ?? this.times.length) + by]);
+        if (by) this.point(this.times[(this.cursorIndex ?? this.times.length) + by]);
     }
 
     private point(time: number | undefined): void {
@@ -156,7 +156,7 @@ function axisWidth(_: uPlot, labels: string[] | null): number {
 }
 
 /** A value between two gaps makes no line, so it gets a dot. */
-function loners(plot: uPlot, series: number): number[] {
+function isolatedPoints(plot: uPlot, series: number): number[] {
     const values = Array.from<number | null | undefined>(plot.data[series] ?? []);
     return values.flatMap((value, i) => (value != null && values[i - 1] == null && values[i + 1] == null ? [i] : []));
 }

@@ -8,14 +8,14 @@ const serverChanged = 'rl-server';
 let server: string | null = null;
 
 /** Called by the app shell, which polls the cluster's bootstrap server on every page. */
-export function noteServer(address: string | null): void {
+export function setBootstrapServer(address: string | null): void {
     if (address === server) return;
     server = address;
     dispatchEvent(new Event(serverChanged));
 }
 
 /** Adds `-b` to a command, or to advice that ends with one. Otherwise the command would target the cluster in the user's profile. */
-export function leadHere(text: string): string {
+export function withBootstrapServer(text: string): string {
     const address = server && (/^[\w.:-]+$/.test(server) ? server : `'${server.replaceAll("'", '')}'`);
     return address ? text.replace(/(?<=^|[|:] )raftlog /, (program) => `${program}-b ${address} `) : text;
 }
@@ -32,7 +32,7 @@ export class Command extends View {
     }
 
     protected override render() {
-        const text = leadHere(this.text);
+        const text = withBootstrapServer(this.text);
         return html`<code>${visible(text)}</code><rl-copy what="command" .text=${text}></rl-copy>`;
     }
 }

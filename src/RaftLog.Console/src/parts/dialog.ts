@@ -34,7 +34,7 @@ export abstract class FormDialog extends Dialog {
     protected abstract readonly heading: string;
 
     /** The text of the button. */
-    protected abstract readonly verb: string;
+    protected abstract readonly submitLabel: string;
 
     protected get isReady(): boolean {
         return true;
@@ -46,13 +46,13 @@ export abstract class FormDialog extends Dialog {
     protected abstract submit(): Promise<void>;
 
     /** Returns the value of the named form control. */
-    protected entered(name: string): string {
+    protected fieldValue(name: string): string {
         return this.querySelector<HTMLInputElement>(`[name=${name}]`)?.value ?? '';
     }
 
     /** Parses the lines of a form control as `name=value` pairs. */
     protected pairs(name: string): [string, string][] {
-        return this.entered(name)
+        return this.fieldValue(name)
             .split('\n')
             .flatMap((line, i): [string, string][] => {
                 if (line.trim() === '') return [];
@@ -74,7 +74,7 @@ export abstract class FormDialog extends Dialog {
                     ${this.fields()} ${this.failure ? notice('bad', visible(this.failure)) : nothing}
                     <div class="actions">
                         <button type="button" aria-disabled=${this.isBusy} @click=${() => this.isBusy || this.close()}>Cancel</button>
-                        <button class="primary" aria-disabled=${this.isBusy || !this.isReady}>${this.verb}</button>
+                        <button class="primary" aria-disabled=${this.isBusy || !this.isReady}>${this.submitLabel}</button>
                     </div>
                 </form>
             </dialog>

@@ -1,27 +1,27 @@
 import { html, nothing } from 'lit';
 import { Poll, type PollOptions } from '../api/poll';
 import type { Paged } from '../api/shapes';
-import { parameter, queryString, refine, type Query } from '../shell/route';
+import { parameter, queryString, updateQuery, type Query } from '../shell/route';
 import { plural } from '../text/format';
-import { answer } from './answer';
+import { renderResponse } from './response';
 import { empty } from './blocks';
-import { FirstShown } from './shown';
+import { FirstPaint } from './shown';
 import { pager, pageSize, table, type Table } from './table';
 import type { View } from './view';
 
-export interface ListingOptions<Answer> extends PollOptions<Answer> {
+export interface ListingOptions<Result> extends PollOptions<Result> {
     /** The number of rows that fit in a window. The first response's other rows are rendered after these are painted. */
-    readonly rowsInSight?: number;
+    readonly visibleRows?: number;
 }
 
 /** A list that the broker filters, sorts and paginates according to the URL parameters `q`, `sort` and `page`. */
-export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<Answer> {
+export class Listing<Row, Result extends Paged<Row> = Paged<Row>> extends Poll<Result> {
     /** Page tokens only lead forward. After opening a link to a later page, Previous returns to the first page. */
     readonly #previous = new Map<string, string>();
-    readonly #rowsInSight: number;
-    readonly #firstRows: FirstShown;
+    readonly #visibleRows: number;
+    readonly #firstRows: FirstPaint;
 
-    constructor(view: View, resource: () => string, filters: () => Query = () => ({}), options?: ListingOptions<Answer>) {
+    constructor(view: View, resource: () => string, filters: () => Query = () => ({}), options?: ListingOptions<Result>) {
         const query = () => ({
             search: parameter('q').trim(),
             sort: parameter('sort'),
@@ -30,26 +30,26 @@ export class Listing<Row, Answer extends Paged<Row> = Paged<Row>> extends Poll<A
             ...filters(),
         });
         super(view, () => resource() + queryString(query()), options);
-        this.#rowsInSight = options?.rowsInSight ?? 20;
-        this.#firstRows = new FirstShown(view, () => this.value !== undefined);
+        this.#visibleRows = options?.visibleRows ?? 20;
+        this.#firstRows = new FirstPaint(view, () => this.value !== undefined);
     }
 
     /** @param summary The pager's text; by default the item count. If it is set, the caller also supplies the "no matches" state. */
     show(noun: string, of: Table<Row>, summary?: string) {
-        const excuse = parameter('page') ? `No more ${noun}s` : parameter('q') && `No ${noun} matches`;
-        const none = excuse && !summary ? empty(excuse) : of.empty;
-        const isCut = !this.#firstRows.isShown && (this.value?.items.length ?? 0) > this.#rowsInSight;
-        const content = (list: Answer) => [
-            table({ ...of, empty: none }, isCut ? list.items.slice(0, this.#rowsInSight) : list.items),
+        const emptyMessage = parameter('page') ? `No more ${noun}s` : parameter('q') && `No ${noun} matches`;
+        const none = emptyMessage && !summary ? empty(emptyMessage) : of.empty;
+        const isTruncated = !this.#firstRows.isShown && (this.value?.items.length ?? 0) > this.#visibleRows;
+        const content = (list: Result) => [
+            table({ ...of, empty: none }, isTruncated ? list.items.slice(0, this.#visibleRows) : list.items),
             this.#pager(list, summary ?? plural(list.total ?? 0, noun)),
         ];
-        return html`<div class="card" aria-busy=${isCut || (this.isOutdated && !this.problem)}>${answer(this, content)}</div>`;
+        return html`<div class="card" aria-busy=${isTruncated || (this.isOutdated && !this.problem)}>${renderResponse(this, content)}</div>`;
     }
 
-    #pager({ items, nextPageToken }: Answer, summary: string) {
+    #pager({ items, nextPageToken }: Result, summary: string) {
         const page = parameter('page');
         if (items.length === 0 && !page && !nextPageToken) return nothing;
-        const turn = (to: string) => this.isOutdated || refine({ page: to, open: null });
+        const turn = (to: string) => this.isOutdated || updateQuery({ page: to, open: null });
         const next = (token: string) => {
             if (!this.isOutdated) this.#previous.set(token, page);
             turn(token);

@@ -2,7 +2,7 @@ import type { ReactiveController } from 'lit';
 import type { View } from './view';
 
 /** Tracks whether a view's primary content has been painted, so that secondary rendering and requests can wait for it. */
-export class FirstShown implements ReactiveController {
+export class FirstPaint implements ReactiveController {
     isShown = false;
 
     /** @param isDrawn Evaluated after each render of the view. */
@@ -14,7 +14,7 @@ export class FirstShown implements ReactiveController {
     }
 
     /** Returns a path function for a poll that starts after the first paint. */
-    thenAsk(path: string): () => string | undefined {
+    deferredPath(path: string): () => string | undefined {
         return () => (this.isShown ? path : undefined);
     }
 

@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit';
-import { parameter, refine } from '../shell/route';
+import { parameter, updateQuery } from '../shell/route';
 import { count } from '../text/format';
 import { icon } from './icons';
 import { recycle } from './recycle';
@@ -12,7 +12,7 @@ export interface Column<Row> {
     /** The sort value that {@link pagedTable} compares. */
     readonly order?: (row: Row) => string | number | null;
     /** CSS classes: `number` aligns right, `fill` takes the spare width, and `minor` is hidden in a small window. */
-    readonly look?: string;
+    readonly classes?: string;
 }
 
 export interface Table<Row> {
@@ -55,7 +55,7 @@ export function pagedTable<Row>(of: Table<Row>, rows: readonly Row[]) {
     const page = Math.max(1, Math.min(pages, parseInt(parameter(name)) || 1));
     const first = (page - 1) * pageSize;
     const shown = sorted(of, rows).slice(first, first + pageSize);
-    const turn = (to: number) => (to >= 1 && to <= pages ? () => refine({ [name]: to }) : undefined);
+    const turn = (to: number) => (to >= 1 && to <= pages ? () => updateQuery({ [name]: to }) : undefined);
     const summary = `${count(first + 1)}–${count(first + shown.length)} of ${count(rows.length)}`;
     return [table(of, shown), pages > 1 ? pager(summary, { Previous: turn(page - 1), Next: turn(page + 1) }) : nothing];
 }
@@ -75,7 +75,7 @@ export function pager(summary: string, turns: Record<string, (() => void) | unde
 
 /** A column of numbers. */
 export function numbers<Row>(title: string, of: (row: Row) => number | null, more: Partial<Column<Row>> = {}): Column<Row> {
-    return { title, cell: (row) => count(of(row)), order: of, ...more, look: `number ${more.look ?? ''}` };
+    return { title, cell: (row) => count(of(row)), order: of, ...more, classes: `number ${more.classes ?? ''}` };
 }
 
 function sortOf({ sort, prefix = '' }: Pick<Table<never>, 'sort' | 'prefix'>): string {
@@ -95,16 +95,16 @@ function sorted<Row>(of: Table<Row>, rows: readonly Row[]): readonly Row[] {
     });
 }
 
-function head<Row>(of: Table<Row>, { title, sort, look = '' }: Column<Row>) {
-    if (!sort || !of.sort) return html`<th scope="col" class=${look}>${title}</th>`;
+function head<Row>(of: Table<Row>, { title, sort, classes = '' }: Column<Row>) {
+    if (!sort || !of.sort) return html`<th scope="col" class=${classes}>${title}</th>`;
     const { prefix = '' } = of;
     const direction = { [sort]: 'ascending', [`-${sort}`]: 'descending' }[sortOf(of)];
 
     // Numeric columns sort in descending order first.
-    const descends = direction ? direction === 'ascending' : look.includes('number');
-    const choose = () => refine({ [`${prefix}sort`]: descends ? `-${sort}` : sort, [`${prefix}page`]: null });
+    const descends = direction ? direction === 'ascending' : classes.includes('number');
+    const choose = () => updateQuery({ [`${prefix}sort`]: descends ? `-${sort}` : sort, [`${prefix}page`]: null });
     return html`
-        <th scope="col" class=${look} aria-sort=${direction ?? nothing}>
+        <th scope="col" class=${classes} aria-sort=${direction ?? nothing}>
             <button type="button" @click=${choose}>${title}${direction ? icon('down') : nothing}</button>
         </th>
     `;
@@ -114,7 +114,7 @@ function line<Row>({ columns, below }: Table<Row>, row: Row) {
     const more = below?.(row);
     return html`
         <tr>
-            ${columns.map((column) => html`<td class=${column.look ?? ''}>${column.cell(row)}</td>`)}
+            ${columns.map((column) => html`<td class=${column.classes ?? ''}>${column.cell(row)}</td>`)}
         </tr>
         ${more ? html`<tr class="opened"><td colspan=${columns.length}>${more}</td></tr>` : nothing}
     `;

@@ -1,24 +1,24 @@
 import { html, nothing, type PropertyValues } from 'lit';
 import { customElement, query, state } from 'lit/decorators.js';
 import { TrafficHistory } from '../api/history';
-import { notePartitions, pace } from '../api/pace';
+import { setPartitionCount, pollInterval } from '../api/intervals';
 import { Poll } from '../api/poll';
 import type { Overview } from '../api/shapes';
 import logo from '../icon.svg';
 import { notice, status } from '../parts/blocks';
-import { noteServer } from '../parts/command';
+import { setBootstrapServer } from '../parts/command';
 import { icon } from '../parts/icons';
 import { View } from '../parts/view';
 import { visible } from '../text/decode';
 import { timeOfDay, words } from '../text/format';
-import { Keyboard, KeysDialog } from './keyboard';
+import { Keyboard, ShortcutsDialog } from './keyboard';
 import { Palette } from './palette';
 import { currentRoute, href } from './route';
 import { pageAt, sections, type Section } from './sections';
 import { isDark, themeChanged, toggleTheme } from './theme';
 
 /** A rate needs two samples, so the second is requested early. */
-const secondLookMs = 500;
+const secondSampleMs = 500;
 
 /** The app shell: navigation, cluster health and the current route's page. */
 @customElement('rl-app')
@@ -28,10 +28,10 @@ export class App extends View {
 
     readonly #traffic = new TrafficHistory();
     readonly #overview = new Poll<Overview>(this, () => 'overview', {
-        pauseMs: pace.overview,
-        answered: (overview) => this.sample(overview),
+        intervalMs: pollInterval.overview,
+        onResponse: (overview) => this.sample(overview),
     });
-    #hasLooked = false;
+    #hasSampled = false;
 
     override connectedCallback(): void {
         super.connectedCallback();
@@ -46,7 +46,7 @@ export class App extends View {
         const current = this.route.path[0] ?? 'overview';
         const entry = ({ name, title }: Section) =>
             html`<a href=${href([name])} aria-current=${name === current ? 'page' : nothing}>${icon(name)}${title}</a>`;
-        const outlook = `${overview ? `Showing data as of ${timeOfDay(at)}. ` : ''}Retrying automatically.`;
+        const retryNotice = `${overview ? `Showing data as of ${timeOfDay(at)}. ` : ''}Retrying automatically.`;
         return html`
             <header class="side">
                 <button class="skip" @click=${() => this.main.focus()}>Skip to the content</button>
@@ -68,13 +68,13 @@ export class App extends View {
                         <button class="plain" aria-label=${isDark() ? 'Light theme' : 'Dark theme'} @click=${toggleTheme}>
                             ${icon(isDark() ? 'sun' : 'moon')}
                         </button>
-                        <button class="plain minor" aria-label="Keyboard shortcuts" @click=${() => new KeysDialog().show()}>${icon('keys')}</button>
+                        <button class="plain minor" aria-label="Keyboard shortcuts" @click=${() => new ShortcutsDialog().show()}>${icon('keys')}</button>
                         <a class="minor" href="licenses.txt">Licences</a>
                     </div>
                 </div>
             </header>
             <main tabindex="-1">
-                ${problem?.status === 0 ? notice('bad', html`<strong>${problem.message}</strong> ${outlook}`) : nothing}
+                ${problem?.status === 0 ? notice('bad', html`<strong>${problem.message}</strong> ${retryNotice}`) : nothing}
                 ${pageAt(this.route.path, { overview: this.#overview, traffic: this.#traffic })}
             </main>
         `;
@@ -102,10 +102,10 @@ export class App extends View {
     }
 
     private sample({ bootstrapServer, counts, traffic }: Overview): void {
-        noteServer(bootstrapServer);
-        notePartitions(counts.partitions);
+        setBootstrapServer(bootstrapServer);
+        setPartitionCount(counts.partitions);
         this.#traffic.add(traffic);
-        if (!this.#hasLooked) setTimeout(() => this.#overview.refresh(), secondLookMs);
-        this.#hasLooked = true;
+        if (!this.#hasSampled) setTimeout(() => this.#overview.refresh(), secondSampleMs);
+        this.#hasSampled = true;
     }
 }

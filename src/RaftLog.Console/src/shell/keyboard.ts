@@ -29,7 +29,7 @@ export class Keyboard {
             j: () => focusRow(1),
             k: () => focusRow(-1),
             '/': () => document.querySelector<HTMLElement>('main input[type=search]')?.focus(),
-            '?': () => new KeysDialog().show(),
+            '?': () => new ShortcutsDialog().show(),
         }[key];
     }
 }
@@ -42,7 +42,7 @@ function focusRow(step: 1 | -1): void {
 }
 
 @customElement('rl-keys')
-export class KeysDialog extends Dialog {
+export class ShortcutsDialog extends Dialog {
     protected override render() {
         const keys = [
             ['Ctrl K', 'Go to a page, a topic or a group'],

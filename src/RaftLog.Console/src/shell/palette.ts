@@ -15,7 +15,7 @@ interface Target {
 }
 
 /** Limits for topics and for groups. Brokers return matches alphabetically, so extra matches are requested for ranking. */
-const [askedMax, shownMax] = [50, 6];
+const [requestedMax, shownMax] = [50, 6];
 
 /** Goes to a page, a topic or a group by a part of its name. */
 @customElement('rl-palette')
@@ -30,7 +30,7 @@ export class Palette extends Dialog {
         const targets = this.targets();
         const problem = this.#topics.problem ?? this.#groups.problem;
         const isSearching = this.#topics.isOutdated || this.#groups.isOutdated;
-        const excuse = problem?.message ?? (isSearching ? 'Searching…' : 'No matches.');
+        const emptyMessage = problem?.message ?? (isSearching ? 'Searching…' : 'No matches.');
         return html`
             <dialog class="palette" aria-label="Go to">
                 <input
@@ -54,13 +54,13 @@ export class Palette extends Dialog {
                         `,
                     )}
                 </ul>
-                ${targets.length > 0 ? nothing : html`<p class="quiet" role="status">${excuse}</p>`}
+                ${targets.length > 0 ? nothing : html`<p class="quiet" role="status">${emptyMessage}</p>`}
             </dialog>
         `;
     }
 
     private search<T>(resource: string): Poll<Paged<T>> {
-        return new Poll(this, () => (this.typed ? resource + queryString({ search: this.typed, limit: askedMax }) : undefined), {
+        return new Poll(this, () => (this.typed ? resource + queryString({ search: this.typed, limit: requestedMax }) : undefined), {
             repeats: () => false,
         });
     }

@@ -7,17 +7,17 @@ export interface Route {
 export type Query = Record<string, string | number | null | undefined>;
 
 /** URL updates are debounced, because `history.replaceState` is slow and rate-limited. */
-const pauseMs = 300;
+const debounceMs = 300;
 
 /** The pending URL update. The browser still displays `shown`. */
-let untold: { readonly address: string; readonly shown: string; readonly timer: number } | undefined;
+let pending: { readonly address: string; readonly shown: string; readonly timer: number } | undefined;
 
 // Flush before following a link, so that Back restores the latest view state.
-addEventListener('click', (event) => (event.target as Element).closest('a') && tell(), { capture: true });
+addEventListener('click', (event) => (event.target as Element).closest('a') && flushPending(), { capture: true });
 
 export function currentRoute(): Route {
-    if (untold?.shown !== location.hash) forget();
-    const [path = '', ...query] = (untold?.address ?? location.hash).replace(/^#\/?/, '').split('?');
+    if (pending?.shown !== location.hash) clearPending();
+    const [path = '', ...query] = (pending?.address ?? location.hash).replace(/^#\/?/, '').split('?');
     return { path: path.split('/').filter(Boolean).map(unescaped), query: new URLSearchParams(query.join('?')) };
 }
 
@@ -37,27 +37,31 @@ export function parameter(name: string): string {
 }
 
 /** Changes parameters of the current view without a new step in the browser's history. */
-export function refine(changes: Query): void {
+export function updateQuery(changes: Query): void {
     const { path, query } = currentRoute();
-    forget();
-    untold = { address: href(path, { ...Object.fromEntries(query), ...changes }), shown: location.hash, timer: setTimeout(tell, pauseMs) };
+    clearPending();
+    pending = {
+        address: href(path, { ...Object.fromEntries(query), ...changes }),
+        shown: location.hash,
+        timer: setTimeout(flushPending, debounceMs),
+    };
     dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
 /** Goes to another view, as a link does. */
 export function visit(path: readonly string[]): void {
-    tell();
+    flushPending();
     location.hash = href(path);
 }
 
-function tell(): void {
-    if (untold?.shown === location.hash) history.replaceState(null, '', untold.address);
-    forget();
+function flushPending(): void {
+    if (pending?.shown === location.hash) history.replaceState(null, '', pending.address);
+    clearPending();
 }
 
-function forget(): void {
-    clearTimeout(untold?.timer);
-    untold = undefined;
+function clearPending(): void {
+    clearTimeout(pending?.timer);
+    pending = undefined;
 }
 
 function unescaped(part: string): string {

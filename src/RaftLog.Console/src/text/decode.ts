@@ -23,10 +23,10 @@ export function fromBase64(encoded: string): Uint8Array {
 }
 
 /** Picks the richest format that represents the bytes accurately. Truncated bytes may end in an incomplete character. */
-export function detect(data: Uint8Array, isCut = false): Format {
+export function detect(data: Uint8Array, isTruncated = false): Format {
     let text: string;
     try {
-        text = isCut ? new TextDecoder('utf-8', { fatal: true }).decode(data, { stream: true }) : strict.decode(data);
+        text = isTruncated ? new TextDecoder('utf-8', { fatal: true }).decode(data, { stream: true }) : strict.decode(data);
     } catch {
         return 'hex';
     }

@@ -1,10 +1,10 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../../api/cluster';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import { Poll } from '../../api/poll';
 import type { Broker, Items } from '../../api/shapes';
-import { answer, caveats } from '../../parts/answer';
+import { renderResponse, dataWarnings } from '../../parts/response';
 import { card, empty, figures, status, tag } from '../../parts/blocks';
 import { heading, Page, tabs } from '../../parts/page';
 import { table, type Table } from '../../parts/table';
@@ -20,7 +20,7 @@ const checks: Table<Broker['checks'][number]> = {
     columns: [
         { title: 'Check', cell: (check) => words(check.name) },
         { title: 'Result', cell: (check) => (check.isPassed ? status('good', 'Passed') : status('bad', 'Failed')) },
-        { title: 'Detail', cell: (check) => visible(check.detail), look: 'prose' },
+        { title: 'Detail', cell: (check) => visible(check.detail), classes: 'prose' },
     ],
     empty: html`<p class="empty">The broker is not responding.</p>`,
 };
@@ -44,15 +44,15 @@ export class BrokerPage extends Page {
     @property() tab = '';
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { intervalMs: pollInterval.sums });
 
     protected override render() {
         const broker = this.#brokers.value?.items.find(({ id }) => String(id) === this.name);
         const beside = broker && [brokerStatus(broker), broker.isController ? tag('Controller', 'accent') : nothing];
         return [
             heading(`Broker ${this.name}`, { up: 'Brokers', beside }),
-            caveats(this.#brokers),
-            answer(this.#brokers, () => (broker ? this.content(broker) : empty('Not found', 'The cluster has no such broker.'))),
+            dataWarnings(this.#brokers),
+            renderResponse(this.#brokers, () => (broker ? this.content(broker) : empty('Not found', 'The cluster has no such broker.'))),
         ];
     }
 

@@ -2,10 +2,10 @@ import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
 import type { Cluster } from '../../api/cluster';
 import type { TrafficHistory } from '../../api/history';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import { Poll } from '../../api/poll';
 import type { Broker, Items } from '../../api/shapes';
-import { answer, caveats } from '../../parts/answer';
+import { renderResponse, dataWarnings } from '../../parts/response';
 import { link, meter, status, tag } from '../../parts/blocks';
 import { heading, Page } from '../../parts/page';
 import { numbers, pagedTable, type Table } from '../../parts/table';
@@ -16,12 +16,12 @@ import { bytes, count, duration, largest, unknown } from '../../text/format';
 export class BrokersPage extends Page {
     @property({ attribute: false }) cluster!: Cluster;
 
-    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { pauseMs: pace.sums });
+    readonly #brokers = new Poll<Items<Broker>>(this, () => 'brokers', { intervalMs: pollInterval.sums });
 
     protected override render() {
         return html`
-            ${heading('Brokers')} ${caveats(this.#brokers)}
-            <div class="card">${answer(this.#brokers, ({ items }) => pagedTable(brokerTable(items, this.cluster.traffic), items))}</div>
+            ${heading('Brokers')} ${dataWarnings(this.#brokers)}
+            <div class="card">${renderResponse(this.#brokers, ({ items }) => pagedTable(brokerTable(items, this.cluster.traffic), items))}</div>
         `;
     }
 }
@@ -32,7 +32,7 @@ export function brokerTable(brokers: readonly Broker[], traffic: TrafficHistory)
         const of = (broker: Broker) => (broker.state === 'up' ? (traffic.of(broker.id).valuesOf(name).at(-1) ?? null) : null);
         return numbers(title, of, {
             sort: name,
-            look: 'minor',
+            classes: 'minor',
             cell: (broker) => (of(broker) === null ? unknown : `${bytes(of(broker))}/s`),
         });
     };
@@ -49,15 +49,15 @@ export function brokerTable(brokers: readonly Broker[], traffic: TrafficHistory)
             {
                 title: 'Address',
                 cell: ({ listeners: [first] }) => (first ? html`<code>${addressOf(first)}</code>` : unknown),
-                look: 'minor',
+                classes: 'minor',
             },
-            { title: 'Rack', cell: ({ rack }) => visible(rack ?? unknown), look: 'minor' },
-            { title: 'Version', cell: ({ version }) => version ?? unknown, look: 'minor' },
-            { title: 'Uptime', cell: uptimeOf, look: 'number minor' },
+            { title: 'Rack', cell: ({ rack }) => visible(rack ?? unknown), classes: 'minor' },
+            { title: 'Version', cell: ({ version }) => version ?? unknown, classes: 'minor' },
+            { title: 'Uptime', cell: uptimeOf, classes: 'number minor' },
             rate('In', 'bytesIn'),
             rate('Out', 'bytesOut'),
-            numbers('Log size', (broker) => broker.logBytes, { sort: 'bytes', look: 'minor', cell: (broker) => bytes(broker.logBytes) }),
-            numbers('Replicas', (broker) => broker.replicas, { sort: 'replicas', look: 'minor' }),
+            numbers('Log size', (broker) => broker.logBytes, { sort: 'bytes', classes: 'minor', cell: (broker) => bytes(broker.logBytes) }),
+            numbers('Replicas', (broker) => broker.replicas, { sort: 'replicas', classes: 'minor' }),
             numbers('Leaders', (broker) => broker.leaders, {
                 sort: 'leaders',
                 cell: ({ leaders }) => meter(count(leaders), leaders, most),

@@ -3,7 +3,7 @@ import { customElement, property, state } from 'lit/decorators.js';
 import { History } from '../../api/history';
 import { Poll } from '../../api/poll';
 import type { Group, Member, Position } from '../../api/shapes';
-import { answer, caveats } from '../../parts/answer';
+import { renderResponse, dataWarnings } from '../../parts/response';
 import { card, clipped, figures, link, meter, notice } from '../../parts/blocks';
 import '../../parts/chart';
 import { heading, Page } from '../../parts/page';
@@ -12,24 +12,24 @@ import { visible } from '../../text/decode';
 import { compact, count, largest, unknown } from '../../text/format';
 import { ExplainDialog } from '../explain';
 import { groupStatus } from './list';
-import { MoveOffsetsDialog } from './move';
+import { ResetOffsetsDialog } from './reset';
 
 const members: Table<Member> = {
     label: 'Members',
     prefix: 'members-',
     key: (member) => member.id,
     columns: [
-        { title: 'Client', cell: (member) => clipped(member.clientId), look: 'name' },
+        { title: 'Client', cell: (member) => clipped(member.clientId), classes: 'name' },
         {
             title: 'Host',
             cell: (member) => html`<code>${member.host.replace(/^\//, '')}</code>`,
-            look: 'minor',
+            classes: 'minor',
         },
-        { title: 'Member', cell: (member) => clipped(member.id), look: 'fill quiet minor' },
+        { title: 'Member', cell: (member) => clipped(member.id), classes: 'fill quiet minor' },
         {
             title: 'Assignment',
             cell: ({ assignment }) => visible(assignment.map((one) => `${one.topic}/${one.partitions.join(', ')}`).join(' · ')) || 'None',
-            look: 'prose',
+            classes: 'prose',
         },
     ],
     empty: html`<p class="empty">This group has no active members.</p>`,
@@ -42,7 +42,7 @@ export class GroupPage extends Page {
 
     readonly #lags = new History<'lag'>();
     readonly #group = new Poll<Group>(this, () => `groups/${encodeURIComponent(this.name)}`, {
-        answered: ({ lag }) => this.#lags.add({ lag }),
+        onResponse: ({ lag }) => this.#lags.add({ lag }),
     });
 
     protected override render() {
@@ -50,14 +50,14 @@ export class GroupPage extends Page {
         const explain = () => new ExplainDialog(`Consumer lag of ${this.name}`, ['groups', this.name]).show();
         const actions = [
             // Also offered while the coordinator is unavailable, which is one possible cause of lag.
-            group || this.#group.problem?.isPassing ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
-            group?.positions.length ? html`<button @click=${() => this.move(group)}>Reset offsets</button>` : nothing,
+            group || this.#group.problem?.isRetriable ? html`<button @click=${explain}>Explain the lag</button>` : nothing,
+            group?.positions.length ? html`<button @click=${() => this.resetOffsets(group)}>Reset offsets</button>` : nothing,
         ];
         return [
             heading(this.name, { up: 'Groups', beside: group && groupStatus(group.state), actions }),
-            caveats(this.#group),
+            dataWarnings(this.#group),
             this.receipt ? notice('good', this.receipt) : nothing,
-            answer(this.#group, (value) => this.content(value)),
+            renderResponse(this.#group, (value) => this.content(value)),
         ];
     }
 
@@ -81,8 +81,8 @@ export class GroupPage extends Page {
         ];
     }
 
-    private async move(group: Group): Promise<void> {
-        const dialog = new MoveOffsetsDialog(group.id, [...new Set(group.positions.map((position) => position.topic))]);
+    private async resetOffsets(group: Group): Promise<void> {
+        const dialog = new ResetOffsetsDialog(group.id, [...new Set(group.positions.map((position) => position.topic))]);
         await dialog.show();
         this.receipt = dialog.receipt;
         await this.#group.refresh();
@@ -100,10 +100,10 @@ function positions(group: Group): Table<Position> {
         key: nameOf,
         sort: 'name',
         columns: [
-            { title: 'Partition', cell: nextRecords, sort: 'name', order: nameOf, look: 'fill' },
-            { title: 'Consumer', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), look: 'name minor quiet' },
-            { title: 'Committed', cell: (one) => one.committedOffset ?? unknown, look: 'number' },
-            { title: 'End offset', cell: (one) => one.endOffset ?? unknown, look: 'number minor' },
+            { title: 'Partition', cell: nextRecords, sort: 'name', order: nameOf, classes: 'fill' },
+            { title: 'Consumer', cell: ({ member }) => clipped(clients.get(member ?? '') ?? unknown), classes: 'name minor quiet' },
+            { title: 'Committed', cell: (one) => one.committedOffset ?? unknown, classes: 'number' },
+            { title: 'End offset', cell: (one) => one.endOffset ?? unknown, classes: 'number minor' },
             numbers('Lag', (one) => one.lag, { sort: 'lag', cell: ({ lag }) => meter(count(lag), lag, most, 'second') }),
         ],
         empty: html`<p class="empty">This group has committed no offsets.</p>`,

@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit';
 import { customElement, property } from 'lit/decorators.js';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import type { GroupSummary } from '../../api/shapes';
-import { caveats } from '../../parts/answer';
+import { dataWarnings } from '../../parts/response';
 import { choice, clipped, empty, filterBox, link, meter, status, type Options } from '../../parts/blocks';
 import { Listing } from '../../parts/listing';
 import { heading, Page } from '../../parts/page';
@@ -26,13 +26,13 @@ export class GroupsPage extends Page {
         this,
         () => 'groups',
         () => ({ topic: this.topic, state: parameter('state') }),
-        { pauseMs: ({ total = 0 }) => this.pauseMs(total) },
+        { intervalMs: ({ total = 0 }) => this.intervalMs(total) },
     );
 
     /** With a filter, the total does not reveal how many groups were scanned. */
-    private pauseMs(total: number): number {
+    private intervalMs(total: number): number {
         const leastMs = this.topic ? 10_000 : parameter('q') || parameter('state') ? 5000 : 0;
-        return Math.max(leastMs, parameter('sort').endsWith('lag') ? pace.lags(total) : pace.groups(total));
+        return Math.max(leastMs, parameter('sort').endsWith('lag') ? pollInterval.lags(total) : pollInterval.groups(total));
     }
 
     protected override render() {
@@ -40,7 +40,7 @@ export class GroupsPage extends Page {
         return html`
             ${this.topic ? nothing : heading('Groups')}
             <div class="toolbar">${filterBox('Search groups')} ${choice('State', 'state', states)}</div>
-            ${caveats(this.#groups)}
+            ${dataWarnings(this.#groups)}
             ${this.#groups.show('group', parameter('state') ? { ...groups, empty: empty('No group is in this state') } : groups)}
         `;
     }
@@ -54,10 +54,10 @@ export function groupTable(groups: readonly GroupSummary[], topic = ''): Table<G
         key: (group) => group.id,
         sort: 'name',
         columns: [
-            { title: 'Group', cell: ({ id }) => link(id, ['groups', id]), sort: 'name', look: 'fill' },
+            { title: 'Group', cell: ({ id }) => link(id, ['groups', id]), sort: 'name', classes: 'fill' },
             { title: 'State', cell: ({ state }) => groupStatus(state) },
-            { title: 'Topics', cell: ({ topics }) => clipped(topics.join(', ')), look: 'minor name quiet' },
-            numbers('Members', (group) => group.members, { sort: 'members', look: 'minor' }),
+            { title: 'Topics', cell: ({ topics }) => clipped(topics.join(', ')), classes: 'minor name quiet' },
+            numbers('Members', (group) => group.members, { sort: 'members', classes: 'minor' }),
             numbers(topic ? 'Lag in all topics' : 'Lag', (group) => group.lag, {
                 sort: 'lag',
                 cell: ({ lag }) => meter(count(lag), lag, most, 'second'),

@@ -1,16 +1,16 @@
 import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import type { LogRecord, Partition, Records } from '../../api/shapes';
-import { caveats } from '../../parts/answer';
+import { dataWarnings } from '../../parts/response';
 import { choice, empty, status, valueOf, type Options } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
 import { Listing } from '../../parts/listing';
 import { Page } from '../../parts/page';
 import type { Table } from '../../parts/table';
-import { parameter, refine, type Query } from '../../shell/route';
+import { parameter, updateQuery, type Query } from '../../shell/route';
 import { bytes, localTime, plural, timestamp } from '../../text/format';
-import { glimpse } from './payload';
+import { payloadPreview } from './payload';
 import { idOf } from './record';
 
 const starts: Options = [
@@ -21,10 +21,10 @@ const starts: Options = [
 ];
 
 /** The bytes loaded per key, value and header for the list. Opening a record loads more. */
-const glimpseBytes = 1024;
+const previewBytes = 1024;
 
 /** Clears the URL parameters that are specific to one page of records. */
-const turned = { page: null, open: null };
+const clearPage = { page: null, open: null };
 
 /** Lists a topic's records. Follows the newest records live, except while the user searches, pages or views a record. */
 @customElement('rl-records')
@@ -32,16 +32,16 @@ export class RecordBrowser extends Page {
     @property() topic = '';
     @property({ attribute: false }) partitions: readonly Partition[] = [];
 
-    @state() private isAimedAt = false;
+    @state() private isHoveredOrFocused = false;
 
     readonly #records = new Listing<LogRecord, Records>(this, () => `topics/${encodeURIComponent(this.topic)}/records`, seek, {
-        pauseMs: ({ scannedBytes }) => pace.records(parameter('partition') ? 1 : this.partitions.length, scannedBytes),
+        intervalMs: ({ scannedBytes }) => pollInterval.records(parameter('partition') ? 1 : this.partitions.length, scannedBytes),
         repeats: () => this.isLive,
-        version: () => this.extent,
+        version: () => this.logVersion,
     });
 
     /** A fetch wakes a quiesced Raft group; reporting offsets does not. So an idle topic is fetched again only if data was missing. */
-    private get extent(): string | undefined {
+    private get logVersion(): string | undefined {
         if (this.#records.value?.missing.length) return undefined;
         return this.partitions.map((one) => [one.startOffset, one.stableOffset, one.bytes]).join();
     }
@@ -49,7 +49,7 @@ export class RecordBrowser extends Page {
     /** Rows of a busy topic would move away under the pointer or the keyboard's focus. */
     private get isLive(): boolean {
         const { value } = this.#records;
-        const isHeld = this.isAimedAt && value?.nextPageToken != null;
+        const isHeld = this.isHoveredOrFocused && value?.nextPageToken != null;
         return !isHeld && !value?.items.some(isOpen) && !['q', 'from', 'page'].some(parameter);
     }
 
@@ -59,8 +59,8 @@ export class RecordBrowser extends Page {
     }
 
     protected override firstUpdated(): void {
-        const look = () => (this.isAimedAt = this.querySelector('tbody:hover, tbody :focus-visible') !== null);
-        for (const type of ['pointerover', 'pointerleave', 'focusin', 'focusout']) this.addEventListener(type, look);
+        const trackFocus = () => (this.isHoveredOrFocused = this.querySelector('tbody:hover, tbody :focus-visible') !== null);
+        for (const type of ['pointerover', 'pointerleave', 'focusin', 'focusout']) this.addEventListener(type, trackFocus);
     }
 
     protected override render() {
@@ -74,17 +74,17 @@ export class RecordBrowser extends Page {
                     placeholder="Search keys, values and headers"
                     spellcheck="false"
                     .value=${parameter('q')}
-                    @change=${(event: Event) => refine({ ...turned, q: valueOf(event) })}
-                    @input=${(event: Event) => valueOf(event) || refine({ ...turned, q: null })}
+                    @change=${(event: Event) => updateQuery({ ...clearPage, q: valueOf(event) })}
+                    @input=${(event: Event) => valueOf(event) || updateQuery({ ...clearPage, q: null })}
                 />
-                ${choice('Partition', 'partition', this.partitionOptions(), turned)}
-                ${choice('Show', 'from', starts, { ...turned, at: null })} ${startBox()}
+                ${choice('Partition', 'partition', this.partitionOptions(), clearPage)}
+                ${choice('Show', 'from', starts, { ...clearPage, at: null })} ${startBox()}
                 <div class="actions">
                     ${this.awaitsTransaction ? status('quiet', 'An open transaction holds back newer records') : nothing}
                     ${this.isLive && !problem ? status('accent', 'Live') : html`<button @click=${() => this.#records.refresh()}>Refresh</button>`}
                 </div>
             </div>
-            ${caveats(this.#records)}
+            ${dataWarnings(this.#records)}
             ${this.#records.show('record', this.table(searched), parameter('q') ? searched : plural(value?.items.length ?? 0, 'record'))}
         `;
     }
@@ -101,11 +101,11 @@ export class RecordBrowser extends Page {
             key: idOf,
             columns: [
                 { title: 'Offset', cell: opener },
-                { title: 'Partition', cell: (record) => record.partition, look: 'number minor' },
-                { title: 'Time', cell: (record) => timestamp(record.timestamp), look: 'quiet minor' },
-                { title: 'Key', cell: (record) => glimpse(record.key), look: 'name minor' },
-                { title: 'Value', cell: (record) => glimpse(record.value), look: 'fill most' },
-                { title: 'Size', cell: (record) => bytes(record.value?.size), look: 'number quiet minor' },
+                { title: 'Partition', cell: (record) => record.partition, classes: 'number minor' },
+                { title: 'Time', cell: (record) => timestamp(record.timestamp), classes: 'quiet minor' },
+                { title: 'Key', cell: (record) => payloadPreview(record.key), classes: 'name minor' },
+                { title: 'Value', cell: (record) => payloadPreview(record.value), classes: 'fill most' },
+                { title: 'Size', cell: (record) => bytes(record.value?.size), classes: 'number quiet minor' },
             ],
             below: (record) => isOpen(record) && html`<rl-record .topic=${this.topic} .record=${record}></rl-record>`,
             empty: this.nothingFound(searched),
@@ -131,7 +131,7 @@ function seek(): Query {
         order: from ? 'oldest' : 'newest',
         offset: from === 'offset' ? parameter('at') : null,
         time: from === 'time' ? parameter('at') : null,
-        valueBytes: glimpseBytes,
+        valueBytes: previewBytes,
     };
 }
 
@@ -141,7 +141,7 @@ function isOpen(record: LogRecord): boolean {
 
 function startBox() {
     const at = parameter('at');
-    const start = (value: string | number | null) => refine({ ...turned, at: value });
+    const start = (value: string | number | null) => updateQuery({ ...clearPage, at: value });
     switch (parameter('from')) {
         case 'offset':
             return html`
@@ -170,7 +170,7 @@ function startBox() {
 }
 
 function opener(record: LogRecord) {
-    const flip = () => refine({ open: isOpen(record) ? null : idOf(record) });
+    const flip = () => updateQuery({ open: isOpen(record) ? null : idOf(record) });
     return html`
         <button
             class="opener"

@@ -20,7 +20,7 @@ export class Payload extends View {
     @state() private chosen?: Format;
 
     protected override render() {
-        if (!this.bytes?.size) return html`<header><strong>${this.name}</strong>${glimpse(this.bytes)}</header>`;
+        if (!this.bytes?.size) return html`<header><strong>${this.name}</strong>${payloadPreview(this.bytes)}</header>`;
         const { base64, size, isTruncated } = this.bytes;
         const data = fromBase64(base64);
         const text = asText(data);
@@ -47,7 +47,7 @@ export class Payload extends View {
 }
 
 /** Renders the start of a key or a value. Null, empty and the text "null" look different. */
-export function glimpse(part: Bytes | null, charactersMax = 300) {
+export function payloadPreview(part: Bytes | null, charactersMax = 300) {
     if (!part?.size) return tag(part ? 'empty' : 'null');
     const data = fromBase64(part.base64);
     const isBinary = detect(data, part.isTruncated) === 'hex';

@@ -9,7 +9,7 @@ export class ProduceDialog extends FormDialog {
     /** The record's partition and offset, set after a successful produce. */
     produced?: Produced;
 
-    protected override readonly verb = 'Produce';
+    protected override readonly submitLabel = 'Produce';
 
     constructor(
         private readonly topic: string,
@@ -45,11 +45,11 @@ export class ProduceDialog extends FormDialog {
     }
 
     protected override async submit(): Promise<void> {
-        const [key, partition] = [this.entered('key'), this.entered('partition')];
+        const [key, partition] = [this.fieldValue('key'), this.fieldValue('partition')];
         this.produced = await post(`topics/${encodeURIComponent(this.topic)}/records`, {
             partition: partition ? Number(partition) : undefined,
             key: key ? { text: key } : undefined,
-            value: { text: this.entered('value') },
+            value: { text: this.fieldValue('value') },
             headers: this.pairs('headers').map(([name, text]) => ({ key: name, value: { text } })),
         });
     }

@@ -6,7 +6,7 @@ import { notice } from '../../parts/blocks';
 import { View } from '../../parts/view';
 import { href, queryString } from '../../shell/route';
 import { count, timestamp } from '../../text/format';
-import { glimpse } from './payload';
+import { payloadPreview } from './payload';
 
 /** The limit per key, value and header. More would take a browser seconds to render. */
 const shownBytesMax = 1024 * 1024;
@@ -61,7 +61,7 @@ function headersOf({ headers, headerCount }: LogRecord) {
         <section>
             <header><strong>Headers</strong>${headers.length < headerCount ? cut : nothing}</header>
             <dl class="headers">
-                ${headers.map(({ key, value }) => html`<dt>${glimpse(key, Infinity)}</dt><dd>${glimpse(value, Infinity)}</dd>`)}
+                ${headers.map(({ key, value }) => html`<dt>${payloadPreview(key, Infinity)}</dt><dd>${payloadPreview(value, Infinity)}</dd>`)}
             </dl>
         </section>
     `;

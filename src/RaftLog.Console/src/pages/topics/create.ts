@@ -7,7 +7,7 @@ import { visit } from '../../shell/route';
 @customElement('rl-create-topic')
 export class CreateTopicDialog extends FormDialog {
     protected override readonly heading = 'Create a topic';
-    protected override readonly verb = 'Create';
+    protected override readonly submitLabel = 'Create';
 
     protected override fields() {
         return html`
@@ -25,8 +25,8 @@ export class CreateTopicDialog extends FormDialog {
     }
 
     protected override async submit(): Promise<void> {
-        const name = this.entered('name').trim();
-        const numberIn = (control: string) => Number(this.entered(control)) || undefined;
+        const name = this.fieldValue('name').trim();
+        const numberIn = (control: string) => Number(this.fieldValue(control)) || undefined;
         await post('topics', {
             name,
             partitions: numberIn('partitions'),

@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit';
 import { customElement } from 'lit/decorators.js';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import type { TopicSummary } from '../../api/shapes';
-import { caveats } from '../../parts/answer';
+import { dataWarnings } from '../../parts/response';
 import { empty, filterBox, link, meter, tag, toggle } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
 import { Listing } from '../../parts/listing';
@@ -19,7 +19,7 @@ export class TopicsPage extends Page {
         this,
         () => 'topics',
         () => ({ internal: parameter('internal') && 'true' }),
-        { pauseMs: ({ items }) => pace.replicas(partitionsLookedAt(items)) },
+        { intervalMs: ({ items }) => pollInterval.replicas(scannedPartitions(items)) },
     );
 
     protected override render() {
@@ -27,13 +27,13 @@ export class TopicsPage extends Page {
         return html`
             ${heading('Topics', { actions: create })}
             <div class="toolbar">${filterBox('Search topics')} ${toggle('Internal topics', 'internal')}</div>
-            ${caveats(this.#topics)} ${this.#topics.show('topic', topicTable(this.#topics.value?.items ?? []))}
+            ${dataWarnings(this.#topics)} ${this.#topics.show('topic', topicTable(this.#topics.value?.items ?? []))}
         `;
     }
 }
 
 /** Sorting by size or record count scans all partitions, for which this returns undefined. */
-function partitionsLookedAt(page: readonly TopicSummary[]): number | undefined {
+function scannedPartitions(page: readonly TopicSummary[]): number | undefined {
     return /bytes|records/.test(parameter('sort')) ? undefined : sum(page, (topic) => topic.partitions);
 }
 
@@ -46,12 +46,12 @@ export function topicTable(topics: readonly TopicSummary[]): Table<TopicSummary>
         key: (topic) => topic.name,
         sort: 'name',
         columns: [
-            { title: 'Topic', cell: nameOf, sort: 'name', look: 'fill' },
+            { title: 'Topic', cell: nameOf, sort: 'name', classes: 'fill' },
             { title: 'State', cell: topicStatus },
-            { title: 'Cleanup', cell: (topic) => topic.cleanupPolicy ?? unknown, look: 'minor quiet' },
-            numbers('Partitions', (topic) => topic.partitions, { sort: 'partitions', look: 'minor' }),
-            numbers('Replicas', (topic) => topic.replicationFactor, { look: 'minor' }),
-            numbers('Records', (topic) => topic.records, { sort: 'records', look: 'minor' }),
+            { title: 'Cleanup', cell: (topic) => topic.cleanupPolicy ?? unknown, classes: 'minor quiet' },
+            numbers('Partitions', (topic) => topic.partitions, { sort: 'partitions', classes: 'minor' }),
+            numbers('Replicas', (topic) => topic.replicationFactor, { classes: 'minor' }),
+            numbers('Records', (topic) => topic.records, { sort: 'records', classes: 'minor' }),
             numbers('Size', (topic) => topic.bytes, { sort: 'bytes', cell: (topic) => meter(bytes(topic.bytes), topic.bytes, most) }),
         ],
         empty: noTopics(),

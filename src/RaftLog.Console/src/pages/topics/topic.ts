@@ -1,9 +1,9 @@
 import { html, nothing } from 'lit';
 import { customElement, property, state } from 'lit/decorators.js';
-import { pace } from '../../api/pace';
+import { pollInterval } from '../../api/intervals';
 import { Poll } from '../../api/poll';
 import type { Partition, Produced, Topic } from '../../api/shapes';
-import { answer, caveats } from '../../parts/answer';
+import { renderResponse, dataWarnings } from '../../parts/response';
 import { card, figures, link, meter, notice } from '../../parts/blocks';
 import { icon } from '../../parts/icons';
 import { heading, Page, tabs } from '../../parts/page';
@@ -24,7 +24,7 @@ export class TopicPage extends Page {
     @property() tab = '';
     @state() private produced?: Produced;
 
-    readonly #topic = new Poll<Topic>(this, () => this.path, { pauseMs: ({ partitions }) => pace.replicas(partitions.length) });
+    readonly #topic = new Poll<Topic>(this, () => this.path, { intervalMs: ({ partitions }) => pollInterval.replicas(partitions.length) });
 
     private get path(): string {
         return `topics/${encodeURIComponent(this.name)}`;
@@ -38,9 +38,9 @@ export class TopicPage extends Page {
                 : nothing;
         return [
             heading(this.name, { up: 'Topics', beside: summary && topicStatus(summary), actions }),
-            caveats(this.#topic),
+            dataWarnings(this.#topic),
             this.produced ? this.receipt(this.produced) : nothing,
-            answer(this.#topic, (topic) => [
+            renderResponse(this.#topic, (topic) => [
                 figures(
                     ['Records', count(topic.summary.records), 'estimated'],
                     ['Size', bytes(topic.summary.bytes), 'per replica'],
@@ -102,15 +102,19 @@ function partitionTable(partitions: readonly Partition[]): Table<Partition> {
                 order: (one) => one.partition,
             },
             ...raftColumns,
-            { title: 'Start offset', cell: (one) => one.startOffset ?? unknown, look: 'number minor' },
+            { title: 'Start offset', cell: (one) => one.startOffset ?? unknown, classes: 'number minor' },
             {
                 title: 'End offset',
                 cell: (one) => one.endOffset ?? unknown,
                 sort: 'end',
                 order: (one) => one.endOffset,
-                look: 'number minor',
+                classes: 'number minor',
             },
-            numbers('Size', (one) => one.bytes, { sort: 'bytes', look: 'minor', cell: (one) => meter(bytes(one.bytes), one.bytes, most) }),
+            numbers('Size', (one) => one.bytes, {
+                sort: 'bytes',
+                classes: 'minor',
+                cell: (one) => meter(bytes(one.bytes), one.bytes, most),
+            }),
             { title: 'Diagnosis', cell: explainButton },
         ],
     };

@@ -1,7 +1,7 @@
 import { html, nothing } from 'lit';
 import { customElement, state } from 'lit/decorators.js';
 import { post, Problem } from '../../api/client';
-import type { OffsetMove } from '../../api/shapes';
+import type { OffsetReset } from '../../api/shapes';
 import { notice, options, type Options } from '../../parts/blocks';
 import { field, FormDialog } from '../../parts/dialog';
 import { table, type Table } from '../../parts/table';
@@ -17,28 +17,28 @@ const targets: Options = [
 ];
 
 /** The delay before retrying a preview that is temporarily blocked, for example by consumers that are still stopping. */
-const againMs = 2000;
+const retryMs = 2000;
 
-const changes: Table<OffsetMove['partitions'][number]> = {
+const changes: Table<OffsetReset['partitions'][number]> = {
     label: 'Preview',
     key: (one) => one.partition,
     columns: [
         { title: 'Partition', cell: (one) => one.partition },
-        { title: 'Offset', cell: (one) => change(one.before ?? unknown, one.after), look: 'number' },
-        { title: 'Lag', cell: (one) => change(count(one.lagBefore), count(one.lagAfter)), look: 'number' },
+        { title: 'Offset', cell: (one) => change(one.before ?? unknown, one.after), classes: 'number' },
+        { title: 'Lag', cell: (one) => change(count(one.lagBefore), count(one.lagAfter)), classes: 'number' },
     ],
 };
 
 /** Resets a group's offsets in one topic. The user must first see the result of a dry run. */
-@customElement('rl-move-offsets')
-export class MoveOffsetsDialog extends FormDialog {
+@customElement('rl-reset-offsets')
+export class ResetOffsetsDialog extends FormDialog {
     /** The confirmation message, set after a successful reset. */
     receipt = '';
 
-    protected override readonly verb = 'Reset';
+    protected override readonly submitLabel = 'Reset';
 
     @state() private to = 'start';
-    @state() private preview?: OffsetMove;
+    @state() private preview?: OffsetReset;
     #previews = 0;
 
     constructor(
@@ -58,12 +58,12 @@ export class MoveOffsetsDialog extends FormDialog {
 
     protected override firstUpdated(): void {
         super.firstUpdated();
-        this.addEventListener('input', () => this.rehearse());
-        void this.rehearse();
+        this.addEventListener('input', () => this.restartPreview());
+        void this.restartPreview();
     }
 
     protected override fields() {
-        const move = this.preview;
+        const reset = this.preview;
         return html`
             <div class="fields">
                 ${field('Topic', html`<select name="topic">${options(this.topics.map((topic) => [topic, topic]))}</select>`)}
@@ -73,9 +73,9 @@ export class MoveOffsetsDialog extends FormDialog {
                 ${field('To', html`<select name="to">${options(targets)}</select>`)}
                 ${this.valueField()}
             </div>
-            <p role="status">${move ? effectOf(move) : nothing}</p>
-            ${move ? html`<div class="card preview">${table(changes, move.partitions)}</div>` : nothing}
-            ${move?.obstacle ? notice('warn', visible(move.obstacle)) : nothing}
+            <p role="status">${reset ? effectOf(reset) : nothing}</p>
+            ${reset ? html`<div class="card preview">${table(changes, reset.partitions)}</div>` : nothing}
+            ${reset?.obstacle ? notice('warn', visible(reset.obstacle)) : nothing}
         `;
     }
 
@@ -84,8 +84,8 @@ export class MoveOffsetsDialog extends FormDialog {
         const { preview } = this;
         if (!preview) return;
         const plan = preview.partitions.map(({ partition, before, after }) => ({ partition, before, after }));
-        await this.send({ topic: this.entered('topic'), to: 'plan', plan }).catch(async (problem: Problem) => {
-            if (problem.status === 409) await this.rehearse();
+        await this.send({ topic: this.fieldValue('topic'), to: 'plan', plan }).catch(async (problem: Problem) => {
+            if (problem.status === 409) await this.restartPreview();
             throw problem;
         });
         this.receipt = `The offsets were reset. ${effectOf(preview)}`;
@@ -97,53 +97,53 @@ export class MoveOffsetsDialog extends FormDialog {
         return this.to === 'shift' ? field('Records', html`<input name="value" placeholder="-100" />`) : html`<span></span>`;
     }
 
-    private async rehearse(): Promise<void> {
-        const turn = ++this.#previews;
-        this.to = this.entered('to');
+    private async restartPreview(): Promise<void> {
+        const generation = ++this.#previews;
+        this.to = this.fieldValue('to');
         this.preview = undefined;
         this.failure = '';
         await this.updateComplete;
-        await this.look(turn);
+        await this.loadPreview(generation);
     }
 
     /** If several previews are in flight, only the latest is shown. */
-    private async look(turn: number): Promise<void> {
-        const counts = () => turn === this.#previews && this.isConnected;
-        const again = () => setTimeout(() => counts() && this.look(turn), againMs);
+    private async loadPreview(generation: number): Promise<void> {
+        const isLatest = () => generation === this.#previews && this.isConnected;
+        const again = () => setTimeout(() => isLatest() && this.loadPreview(generation), retryMs);
         try {
             const request = this.request();
-            const move = request && (await this.send({ ...request, dryRun: true }));
-            if (!move || !counts()) return;
-            [this.preview, this.failure] = [move, ''];
-            if (move.obstacle) again();
+            const reset = request && (await this.send({ ...request, dryRun: true }));
+            if (!reset || !isLatest()) return;
+            [this.preview, this.failure] = [reset, ''];
+            if (reset.obstacle) again();
         } catch (error) {
             if (!(error instanceof Problem)) throw error;
-            if (!counts()) return;
+            if (!isLatest()) return;
             this.failure = error.message;
-            if (error.isPassing) again();
+            if (error.isRetriable) again();
         }
     }
 
     /** Returns undefined while the form is incomplete. */
     private request(): object | undefined {
-        const typed = this.entered('value').replace(/[\s,]/g, '');
+        const typed = this.fieldValue('value').replace(/[\s,]/g, '');
         const needsValue = this.to !== 'start' && this.to !== 'end';
         if (needsValue && /^[-+]?$/.test(typed)) return undefined;
-        const partitions = this.entered('partitions')
+        const partitions = this.fieldValue('partitions')
             .split(/[\s,]+/)
             .filter(Boolean);
         const wrong = partitions.find((partition) => !/^\d+$/.test(partition));
         if (wrong)
             throw new Problem(400, `'${wrong}' is not a partition number. Enter a list such as 0, 2, or leave the field empty for all.`);
         return {
-            topic: this.entered('topic'),
+            topic: this.fieldValue('topic'),
             partitions: partitions.length > 0 ? partitions.map(Number) : undefined,
             to: this.to,
             value: !needsValue ? undefined : this.to === 'time' ? Date.parse(typed) : typed,
         };
     }
 
-    private send(request: object): Promise<OffsetMove> {
+    private send(request: object): Promise<OffsetReset> {
         return post(`groups/${encodeURIComponent(this.group)}/offsets`, request);
     }
 }
@@ -152,7 +152,7 @@ function change(before: string, after: string) {
     return html`<span class="quiet">${before} →</span> ${after}`;
 }
 
-function effectOf({ partitions }: OffsetMove): string {
+function effectOf({ partitions }: OffsetReset): string {
     const [skipped, repeated] = [sum(partitions, (one) => one.skipped), sum(partitions, (one) => one.repeated)];
     // Without a committed offset, auto.offset.reset decides whether the group would have read these records.
     const passed = sum(partitions, (one) => (one.before === null ? Number(BigInt(one.after) - BigInt(one.startOffset)) : 0));

@@ -6,11 +6,11 @@
 let partitions = 0;
 
 /** Called by the app shell, which polls the cluster's size on every page. */
-export function notePartitions(count: number): void {
+export function setPartitionCount(count: number): void {
     partitions = count;
 }
 
-export const pace = {
+export const pollInterval = {
     /** Health and charts, on every page. Capped so that they stay current in a cluster of any size. */
     overview: () => Math.min(10_000, 5 * partitions),
     /** Each broker scans its replicas and returns totals. */

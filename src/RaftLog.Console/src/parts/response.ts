@@ -3,7 +3,7 @@
 import { html, nothing } from 'lit';
 import type { Problem } from '../api/client';
 import type { Poll } from '../api/poll';
-import type { Gathered } from '../api/shapes';
+import type { PartialResponse } from '../api/shapes';
 import { visible } from '../text/decode';
 import { count, timeOfDay } from '../text/format';
 import { empty, notice } from './blocks';
@@ -11,13 +11,13 @@ import { empty, notice } from './blocks';
 const reasonsMax = 3;
 
 /** Renders the latest response with `content`, or else the loading or error state. */
-export function answer<T>(poll: Poll<T>, content: (value: T) => unknown) {
+export function renderResponse<T>(poll: Poll<T>, content: (value: T) => unknown) {
     if (poll.value !== undefined) return content(poll.value);
     return poll.problem ? empty(titleOf(poll.problem), visible(poll.problem.message)) : html`<p class="loading">Loading…</p>`;
 }
 
 /** Warns about stale or partial responses. The app shell reports an unreachable broker. */
-export function caveats(...polls: Pick<Poll<Partial<Gathered>>, 'value' | 'at' | 'problem'>[]) {
+export function dataWarnings(...polls: Pick<Poll<Partial<PartialResponse>>, 'value' | 'at' | 'problem'>[]) {
     const failed = polls.find((poll) => poll.value && poll.problem?.status);
     const reasons = [...new Set(polls.flatMap((poll) => poll.value?.missing?.map((gap) => gap.reason) ?? []))];
     const more = reasons.length > reasonsMax ? ` And ${count(reasons.length - reasonsMax)} more.` : '';
@@ -31,7 +31,7 @@ export function caveats(...polls: Pick<Poll<Partial<Gathered>>, 'value' | 'at' |
     ];
 }
 
-function titleOf({ status, isPassing }: Problem): string {
-    if (isPassing) return 'Temporarily unavailable';
+function titleOf({ status, isRetriable }: Problem): string {
+    if (isRetriable) return 'Temporarily unavailable';
     return { 401: 'Not authenticated', 403: 'Not authorized', 404: 'Not found' }[status] ?? 'Request failed';
 }
