@@ -31,14 +31,14 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
     /// <exception cref="ApiException">Access is denied.</exception>
     internal async Task<Caller> AdmitAsync(HttpContext context, ApiServices services)
     {
-        if (IsFromAnotherSite(context.Request)) throw Forbidden("Pages of other sites may not use this API.");
+        if (IsFromAnotherSite(context.Request)) throw Forbidden("Cross-site requests to this API are not allowed.");
         if (!TakesPasswords && (!TakesGuests || context.Request.Headers.Authorization.Count > 0))
         {
             throw Forbidden(
                 TakesGuests
-                    ? "Passwords are not taken here, because they travel unencrypted. Ask without one, or set admin.tls."
-                    : "admin.insecure opens metrics and health only, and a password would travel unencrypted here. Set admin.tls so that users can log in, "
-                        + "or admin.anonymous: true to let everybody read and write records who reaches this endpoint.");
+                    ? "Password authentication is disabled because this endpoint is unencrypted. Send the request without credentials, or set admin.tls."
+                    : "admin.insecure exposes only metrics and health, and a password would be sent unencrypted. Set admin.tls so that users can authenticate, "
+                        + "or admin.anonymous: true to let any client that reaches this endpoint read and write records.");
         }
 
         var (client, shown) = await access.IdentifyAsync(context);
@@ -46,11 +46,11 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         switch (shown)
         {
             case Credential.Token:
-                throw Forbidden("The token of admin.tokenFile reads metrics and health only. Log in as a user.");
+                throw Forbidden("The token in admin.tokenFile grants access to metrics and health only. Authenticate as a user.");
             case Credential.Certificate when !TakesCertificates:
-                throw LogIn("No listener takes this certificate by the same ca, withdrawn, principalRules and principalFrom, so it reads metrics and health only. Log in as a user.");
+                throw LogIn("This certificate grants access to metrics and health only: no Kafka listener authenticates clients with the same ca, withdrawn, principalRules and principalFrom settings as admin.tls. Authenticate as a user.");
             case Credential.None when TakesGuests && !new HostCheck(options).IsOwnName(context.Request.Host.Host, allowsSingleLabel: options.Admin.Anonymous):
-                throw Forbidden($"Without a login this API is not served under the name '{context.Request.Host.Host}'. Use localhost or an IP address.");
+                throw Forbidden($"Unauthenticated requests for host '{context.Request.Host.Host}' are rejected to prevent DNS rebinding. Use localhost or an IP address.");
             case Credential.None when TakesGuests && caller.May(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName):
                 return caller;
             case Credential.Certificate or Credential.Password:
@@ -58,7 +58,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
                 caller.Require(ApiKey.DescribeCluster, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
                 return caller;
             default:
-                throw LogIn("Log in with the name and password of a user of the cluster (HTTP Basic).");
+                throw LogIn("Authentication required. Send the name and password of a cluster user (HTTP Basic).");
         }
     }
 

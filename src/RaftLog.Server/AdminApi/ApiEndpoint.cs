@@ -50,13 +50,13 @@ internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
         {
             // The request's only catch-all for unexpected exceptions.
             Log.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
-            await RefuseAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a defect of RaftLog, and the broker's log says more."));
+            await RefuseAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a bug in RaftLog. See the broker log for details."));
         }
     }
 
     private async Task AnswerAsync(HttpContext context)
     {
-        var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "it answers once it has joined its cluster.");
+        var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "retry after it has joined its cluster.");
         var caller = await gate.AdmitAsync(context, services);
         var (route, names) = Find(context);
         var request = new ApiRequest(context, route, names, caller, services);
@@ -91,9 +91,9 @@ internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
             others.Add(route.Method);
         }
 
-        if (others.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists those that there are.");
+        if (others.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists all routes.");
         context.Response.Headers.Allow = string.Join(", ", others);
-        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} takes {string.Join(" and ", others)}, not {method}.");
+        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} supports {string.Join(" and ", others)}, not {method}.");
     }
 
     private static Task RefuseAsync(HttpContext context, ApiException problem)

@@ -28,9 +28,9 @@ internal sealed record ApiParameter(string Name, string Description)
     /// <exception cref="ApiException">The value is invalid.</exception>
     internal void Check(string value)
     {
-        if (Words is { } words && !words.Contains(value)) throw ApiException.Invalid($"The parameter {Name} is '{value}'. It takes {string.Join(", ", words)}.");
+        if (Words is { } words && !words.Contains(value)) throw ApiException.Invalid($"The parameter {Name} is '{value}'. It must be one of: {string.Join(", ", words)}.");
         if (Range is not var (min, max)) return;
         if (!long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) || number < min || number > max)
-            throw ApiException.Invalid($"The parameter {Name} is '{value}'. It takes a whole number from {min} to {max}.");
+            throw ApiException.Invalid($"The parameter {Name} is '{value}'. It must be an integer from {min} to {max}.");
     }
 }

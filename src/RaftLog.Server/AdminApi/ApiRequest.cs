@@ -24,7 +24,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     /// <exception cref="ApiException">The path segment is not a non-negative integer.</exception>
     internal int Partition => int.TryParse(names[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
         ? partition
-        : throw ApiException.Invalid($"The partition is '{names[1]}'. It takes a whole number from 0 on.");
+        : throw ApiException.Invalid($"The partition is '{names[1]}'. It must be a non-negative integer.");
 
     /// <summary>The host name or address from the Host header.</summary>
     internal string Host => http.Request.Host.Host.Trim('[', ']');
@@ -46,8 +46,8 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         foreach (var (key, values) in http.Request.Query)
         {
             var parameter = route.Parameters.FirstOrDefault(known => known.Name == key) ?? throw ApiException.Invalid(
-                $"There is no parameter '{key}' here. This route takes {(route.Parameters.Count == 0 ? "none" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}.");
-            if (values.Count > 1) throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. It takes one value.");
+                $"Unknown parameter '{key}'. This route accepts {(route.Parameters.Count == 0 ? "no parameters" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}.");
+            if (values.Count > 1) throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. Specify it only once.");
             if (values[0] is { Length: > 0 } value) parameter.Check(value);
         }
     }
@@ -73,7 +73,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     /// <exception cref="ApiException">The topic has no such partition.</exception>
     internal static int PartitionOf(TopicImage topic, int partition) => (uint)partition < (uint)topic.Partitions.Length
         ? partition
-        : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has no partition {partition}. Its last is {topic.Partitions.Length - 1}.");
+        : throw ApiException.NotFound(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic.Name}' has no partition {partition}. The highest partition is {topic.Partitions.Length - 1}.");
 
     /// <summary>Sets status 201 and the Location header. The path is relative to the API prefix.</summary>
     internal void Created(string path) => (http.Response.StatusCode, http.Response.Headers.Location) = (StatusCodes.Status201Created, ApiRoutes.Prefix + path);
@@ -83,7 +83,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     {
         // This prevents CSRF: a cross-site request with this content type needs a CORS preflight, which is never granted.
         if (!http.Request.HasJsonContentType())
-            throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body has to be JSON, with Content-Type: application/json.");
+            throw new ApiException(StatusCodes.Status415UnsupportedMediaType, ErrorCode.InvalidRequest, "The body must be JSON, with Content-Type: application/json.");
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = Services.Bulk.BodyBytesMax;
         try
         {
@@ -96,7 +96,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         {
             var fields = shape.Properties.Select(static field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
             throw ApiException.Invalid(
-                $"The body is wrong at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. It is a JSON object in UTF-8 with {string.Join(", ", fields)}; {ApiEndpoint.DocumentPath} has the types.");
+                $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {ApiEndpoint.DocumentPath} for the types.");
         }
         catch (BadHttpRequestException e)
         {
@@ -114,7 +114,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         while (json.Length > valuesMax && reader.Read())
         {
             if (reader.TokenType is not (JsonTokenType.PropertyName or JsonTokenType.EndObject or JsonTokenType.EndArray) && ++values > valuesMax)
-                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {valuesMax} JSON values. Split the request up.");
+                throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {valuesMax} JSON values. Split it into smaller requests.");
         }
 
         return JsonSerializer.Deserialize(json, shape) ?? throw new JsonException();

@@ -41,7 +41,7 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
             AclResource.Group => (ErrorCode.GroupAuthorizationFailed, $"group '{name}'"),
             _ => (ErrorCode.ClusterAuthorizationFailed, "the cluster"),
         };
-        throw new ApiException(StatusCodes.Status403Forbidden, code, $"That takes the permission {operation} on {what}, which {client.Principal} lacks.");
+        throw new ApiException(StatusCodes.Status403Forbidden, code, $"Authorization failed: {client.Principal} lacks the permission {operation} on {what}.");
     }
 
     /// <summary>Records a change or a failed attempt in the audit log.</summary>

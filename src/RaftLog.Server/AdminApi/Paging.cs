@@ -16,14 +16,14 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
 {
     internal const string ByName = "name";
 
-    internal static readonly ApiParameter Search = new("search", "Only items whose name has this in it, in any case.");
-    internal static readonly ApiParameter Size = ApiParameter.Integer("limit", "The most items of a page.", 1, 1000, byDefault: 50);
-    internal static readonly ApiParameter Token = new("pageToken", "The nextPageToken of the page before, which had the same other parameters.");
+    internal static readonly ApiParameter Search = new("search", "Only items whose name contains this text (case-insensitive).");
+    internal static readonly ApiParameter Size = ApiParameter.Integer("limit", "The maximum number of items per page.", 1, 1000, byDefault: 50);
+    internal static readonly ApiParameter Token = new("pageToken", "The nextPageToken of the previous page. Keep the other parameters unchanged.");
 
     /// <summary>The sort key without its direction.</summary>
     internal string Key { get; } = Sort.TrimStart('-');
 
-    internal static ApiParameter SortBy(params string[] keys) => new("sort", "What to sort by; descending with - before it.")
+    internal static ApiParameter SortBy(params string[] keys) => new("sort", "The sort key. Prefix it with - for descending order.")
     {
         Words = [.. keys.Prepend(ByName).SelectMany(static key => new[] { key, $"-{key}" })],
         Default = ByName,
@@ -54,7 +54,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
             : throw ForeignToken();
     }
 
-    internal static ApiException ForeignToken() => ApiException.Invalid("The pageToken is not from this list in this order. Begin again without it.");
+    internal static ApiException ForeignToken() => ApiException.Invalid("The pageToken is invalid for this list and sort order. Omit it to start at the first page.");
 
     /// <summary>
     /// Returns the page's items in order, plus the next item if there is one. Only these are kept in memory, so the input may be a long lazy

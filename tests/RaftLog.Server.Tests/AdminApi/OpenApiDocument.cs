@@ -9,7 +9,7 @@ using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
-/// <summary>Writes OpenAPI 3.1 from <see cref="ApiRoutes"/>, from what the serializer knows of the shapes, and from their comments.</summary>
+/// <summary>Writes OpenAPI 3.1 from <see cref="ApiRoutes"/>, the serializer's metadata and the XML comments of the JSON models.</summary>
 internal sealed class OpenApiDocument
 {
     private static readonly JsonSerializerOptions Layout = new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -23,11 +23,11 @@ internal sealed class OpenApiDocument
     {
         var paths = new JsonObject();
         foreach (var route in ApiRoutes.All) (paths[ApiRoutes.Prefix + route.Path] ??= new JsonObject())[route.Method.ToLowerInvariant()] = OperationOf(route);
-        var problem = Body("What is wrong, and what to do.", typeof(ProblemAnswer), "application/problem+json");
+        var problem = Body("The error and how to fix it.", typeof(ProblemAnswer), "application/problem+json");
         var document = new JsonObject
         {
             ["openapi"] = "3.1.0",
-            ["info"] = new JsonObject { ["title"] = "RaftLog admin API", ["version"] = "1", ["description"] = "Any broker answers for its whole cluster. Later releases may add fields and words." },
+            ["info"] = new JsonObject { ["title"] = "RaftLog admin API", ["version"] = "1", ["description"] = "Any broker serves data for the whole cluster. Later releases may add fields and enum values." },
             ["security"] = new JsonArray(new JsonObject(), new JsonObject { ["password"] = new JsonArray() }, new JsonObject { ["certificate"] = new JsonArray() }),
             ["paths"] = paths,
             ["components"] = new JsonObject
@@ -73,9 +73,9 @@ internal sealed class OpenApiDocument
             operation["requestBody"]!["required"] = true; // just set
         }
 
-        var responses = new JsonObject { ["200"] = Body(route.Creates ? "After a dry run." : CommentOn(route.Answer.Type), route.Answer.Type) };
-        if (route.Creates) responses["201"] = Body("It was created.", route.Answer.Type);
-        if (route.IsTagged) responses["304"] = new JsonObject { ["description"] = "The answer has the ETag that If-None-Match names." };
+        var responses = new JsonObject { ["200"] = Body(route.Creates ? "The result of a dry run." : CommentOn(route.Answer.Type), route.Answer.Type) };
+        if (route.Creates) responses["201"] = Body("The resource was created.", route.Answer.Type);
+        if (route.IsTagged) responses["304"] = new JsonObject { ["description"] = "Not modified: the ETag matches If-None-Match." };
         responses["default"] = new JsonObject { ["$ref"] = "#/components/responses/Problem" };
         operation["responses"] = responses;
         return operation;

@@ -7,10 +7,10 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>events</c> route, which merges the recent events of all brokers.</summary>
 internal static class EventResource
 {
-    private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message has this in it, in any case." };
+    private static readonly ApiParameter Search = Paging.Search with { Description = "Only events whose message contains this text (case-insensitive)." };
     private static readonly ApiParameter Kind = ApiParameter.OneOf<BrokerEventKind>(
-        "kind", "Only events of this kind. Routine events, such as connections and logins, are listed only when their kind is asked for.");
-    private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "Only events of this level, or a higher one.");
+        "kind", "Only events of this kind. Routine events, such as connections and authentications, are listed only when their kind is selected.");
+    private static readonly ApiParameter Level = ApiParameter.OneOf<Severity>("level", "The minimum severity.");
 
     internal static ApiParameter[] Parameters => [Search, Kind, Level, Paging.Size, Paging.Token];
 

@@ -9,12 +9,12 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// <summary>Handles the <c>explain</c> routes: collects observations from the brokers and passes them to the analysis (ADR 0027).</summary>
 internal static class ExplainResource
 {
-    internal static readonly ApiParameter Watch = ApiParameter.Integer("watchMs", "For how long to watch; the answer takes as long.", 100, 120_000, byDefault: 2000);
+    internal static readonly ApiParameter Watch = ApiParameter.Integer("watchMs", "The sampling duration in milliseconds. The request takes at least this long.", 100, 120_000, byDefault: 2000);
 
     /// <summary>Defaults to twice the consumer's default commit interval of 5 s, so that rates do not depend on commit timing.</summary>
-    internal static readonly ApiParameter GroupWatch = Watch with { Default = "10000", Description = "For how long to watch: longer than the consumers take between two commits." };
+    internal static readonly ApiParameter GroupWatch = Watch with { Default = "10000", Description = "The sampling duration in milliseconds. It should exceed the consumers' commit interval." };
 
-    internal static readonly ApiParameter Topic = new("topic", "Only produces to this topic.");
+    internal static readonly ApiParameter Topic = new("topic", "Only produce requests for this topic.");
 
     /// <summary>The maximum number of partitions observed per group, largest lag first.</summary>
     private const int PositionsMax = 500;
@@ -43,7 +43,7 @@ internal static class ExplainResource
 
         var question = new ObservationRequest(duration, [.. partitions.DistinctBy(static each => each.Id)], MembersOf: request.Caller.MayReadLog() ? request.Name : null);
         var snapshot = await DiagnosticSnapshot.MakeAsync(request, question);
-        if (positions.Count > PositionsMax) snapshot.Missing.Add(new Gap(null, $"Of its {positions.Count} partitions, the {PositionsMax} with the largest lag were looked into."));
+        if (positions.Count > PositionsMax) snapshot.Missing.Add(new Gap(null, $"Only the {PositionsMax} partitions with the largest lag were analyzed; the group has {positions.Count}."));
         var coordinator = home is { } at ? PartitionAnalysis.Of(snapshot, at) : null;
         var (after, laterProblem) = await TryDescribeAsync(request, home);
         if (before is null || after is null)

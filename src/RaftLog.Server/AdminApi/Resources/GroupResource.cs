@@ -10,7 +10,7 @@ internal static class GroupResource
 {
     private static readonly TimeSpan EndsTimeout = TimeSpan.FromSeconds(2);
     private static readonly ApiParameter Sort = Paging.SortBy("lag", "members");
-    private static readonly ApiParameter State = new("state", "Only groups in this state, by Kafka's name for it, in any case.");
+    private static readonly ApiParameter State = new("state", "Only groups in this Kafka group state, such as Stable (case-insensitive).");
     private static readonly ApiParameter Topic = new("topic", "Only groups that have committed offsets for this topic.");
 
     internal static ApiParameter[] Parameters => [Paging.Search, State, Topic, Sort, Paging.Size, Paging.Token];
@@ -21,7 +21,7 @@ internal static class GroupResource
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Groups: question));
         var shares = reports.Select(static report => report.Groups).OfType<PartialGroupPage>().ToList();
         if (request.Image.TryGetTopic(TopicNames.ConsumerOffsets, out var offsets) && offsets.Partitions.Length - shares.Sum(static share => share.Coordinated) is > 0 and var lacking)
-            missing.Add(new Gap(null, $"Groups may be missing: no coordinator answers for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
+            missing.Add(new Gap(null, $"Groups may be missing: no coordinator responded for {lacking} of the {offsets.Partitions.Length} partitions of {offsets.Name}."));
 
         // During a coordinator change, two brokers may report the same group.
         var groups = shares.SelectMany(static share => share.Items).DistinctBy(static group => group.Id);
@@ -54,6 +54,6 @@ internal static class GroupResource
         return new GroupDetail(
             request.Name, group.Type, group.State, group.Coordinator.Value, group.Assignor.Length == 0 ? null : group.Assignor,
             NullableMath.Sum(positions.Where(static each => each.CommittedOffset is not null).Select(static each => each.Lag)), members, positions,
-            unknown.Count == 0 ? [] : [new Gap(null, $"No leader has told the end of {Hosting.ReplicaHealthSnapshot.Some(unknown)}.")]);
+            unknown.Count == 0 ? [] : [new Gap(null, $"No leader reported the end offset of {Hosting.ReplicaHealthSnapshot.Some(unknown)}.")]);
     }
 }

@@ -25,7 +25,7 @@ internal static class OffsetResetter
         var effects = await PlanAsync(request, move, group, topic, partitions);
         var obstacle = group.Members.Count == 0
             ? null
-            : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, which would commit over the move. Stop its consumers first.";
+            : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
         if (move.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
         if (obstacle is not null) throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
 
@@ -33,19 +33,19 @@ internal static class OffsetResetter
         var commit = new OffsetCommitRequest { GroupId = request.Name, Topics = [new() { Name = topic.Name, Partitions = rows }] };
         var change = $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
         var answer = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(request.Caller, group.Coordinator, commit, version: 8, ($"group {request.Name}", change), ErrorOf);
-        return ErrorOf(answer) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be moved") : new MoveEffect(IsApplied: true, null, effects);
+        return ErrorOf(answer) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be reset") : new MoveEffect(IsApplied: true, null, effects);
     }
 
     private static void Check(OffsetMove move)
     {
-        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field to takes one of start, end, time, offset, shift and plan.");
+        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field 'to' must be one of: start, end, time, offset, shift, plan.");
         if ((move.To is OffsetResetTarget.Plan) != (move.Plan is not null) || move is { Plan: not null, Partitions: not null })
-            throw ApiException.Invalid("A move to plan takes the field plan in place of partitions, and no other move takes it.");
+            throw ApiException.Invalid("The field 'plan' is required if 'to' is plan, and not allowed otherwise. It cannot be combined with 'partitions'.");
         if (move.Plan is { } plan && (plan is [] || plan.Any(static step => step is null) || plan.DistinctBy(static step => step.Partition).Count() < plan.Count))
-            throw ApiException.Invalid("A plan names at least one partition, and none twice. Send the partitions of a dry run's answer.");
-        if (move.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Leave it out to move all.");
+            throw ApiException.Invalid("A plan must list at least one partition, without duplicates. Send the partitions from a dry run's response.");
+        if (move.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Omit it to reset all partitions.");
         if ((move.To is OffsetResetTarget.Time or OffsetResetTarget.Offset or OffsetResetTarget.Shift) == (move.Value is null))
-            throw ApiException.Invalid("A move to time, offset or shift takes a value; any other takes none.");
+            throw ApiException.Invalid("The field 'value' is required if 'to' is time, offset or shift, and not allowed otherwise.");
         if (move is { To: OffsetResetTarget.Time or OffsetResetTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
     }
 
@@ -68,7 +68,7 @@ internal static class OffsetResetter
                 OffsetResetTarget.Offset => value,
                 OffsetResetTarget.Plan => Planned(plan[partition], before),
                 _ => (Int128)value + (before ?? throw ApiException.Invalid(
-                    $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Name the other partitions, or move to an offset.")),
+                    $"Group '{request.Name}' has no offset in {topic.Name}/{partition} to shift. Select only the other partitions, or reset to a specific offset.")),
             };
             var after = (long)Int128.Clamp(wanted, start, end);
 
@@ -82,7 +82,7 @@ internal static class OffsetResetter
             ? step.After.Value
             : throw new ApiException(
                 StatusCodes.Status409Conflict, ErrorCode.InvalidRequest,
-                $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so nothing was moved. Look at a new one.");
+                $"The offset of group '{request.Name}' in {topic.Name}/{step.Partition} has changed since the preview, so no offsets were reset. Review a new preview, then retry.");
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
         {

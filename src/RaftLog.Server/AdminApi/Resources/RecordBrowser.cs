@@ -65,7 +65,7 @@ internal sealed class RecordBrowser
     {
         List<int> partitions = _query.Partition is { } one ? [ApiRequest.PartitionOf(_topic, one)] : [.. Enumerable.Range(0, _topic.Partitions.Length)];
         if (partitions.Count > PartitionsMax)
-            throw ApiException.Invalid($"Topic '{_topic.Name}' has {partitions.Count} partitions, and at most {PartitionsMax} are read together. Give a partition.");
+            throw ApiException.Invalid($"Topic '{_topic.Name}' has {partitions.Count} partitions, and at most {PartitionsMax} can be read in one request. Specify a partition.");
         var back = _query.IsNewestFirst ? 1 : 0;
         var starts = await OffsetsAtAsync(Leaders.Earliest);
         var ends = await OffsetsAtAsync(Leaders.Latest);

@@ -89,6 +89,6 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
         var window = new RecordWindow(query, partition, from, end);
         window.Scan(fetched, log.Start, request.Services.Handlers.DecompressedBytesMax);
         ScannedBytes += window.Bytes;
-        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, what, "its leader is new, or the quota for fetches is used up. Try again.");
+        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, what, "the leader has just changed, or the fetch was throttled by a quota. Retry the request.");
     }
 }

@@ -6,16 +6,16 @@ namespace RaftLog.Server.AdminApi.Resources;
 internal sealed record RecordQuery(
     int? Partition, bool IsNewestFirst, long? Offset, long? TimeMs, byte[]? Search, bool OnlyStable, int Limit, int ValueBytesMax, long ScanBytesMax)
 {
-    private static readonly ApiParameter InPartition = ApiParameter.Integer("partition", "Only this partition. Without it all are merged by timestamp.", 0, int.MaxValue);
-    private static readonly ApiParameter InOrder = new("order", "Which come first. Without it the newest, unless offset or time is given.") { Words = ["newest", "oldest"] };
-    private static readonly ApiParameter AtOffset = ApiParameter.Integer("offset", "The offset to begin with. It needs a partition.", 0, long.MaxValue - 1);
-    private static readonly ApiParameter AtTime = ApiParameter.Integer("time", "The time to begin with, in milliseconds since 1970.", 0, long.MaxValue - 1);
-    private static readonly ApiParameter WithText = new("search", "Only records with this text in key, value or a header. ASCII letters match in any case.");
-    private static readonly ApiParameter Size = ApiParameter.Integer("limit", "The most records of a page.", 1, 500, byDefault: 50);
-    private static readonly ApiParameter ValueBytes = ApiParameter.Integer("valueBytes", "Each key, value and header is cut after so many bytes.", 0, 16 << 20, byDefault: 64 << 10);
-    private static readonly ApiParameter ScanBytes = ApiParameter.Integer("scanBytes", "The page ends once so many bytes were looked at.", 1, 64 << 20, byDefault: 16 << 20);
+    private static readonly ApiParameter InPartition = ApiParameter.Integer("partition", "Only this partition. By default, all partitions are merged by timestamp.", 0, int.MaxValue);
+    private static readonly ApiParameter InOrder = new("order", "The sort order. Defaults to newest first, or to oldest first if offset or time is set.") { Words = ["newest", "oldest"] };
+    private static readonly ApiParameter AtOffset = ApiParameter.Integer("offset", "The start offset. Requires partition.", 0, long.MaxValue - 1);
+    private static readonly ApiParameter AtTime = ApiParameter.Integer("time", "The start time, in Unix milliseconds.", 0, long.MaxValue - 1);
+    private static readonly ApiParameter WithText = new("search", "Only records with this text in the key, the value or a header (case-insensitive for ASCII letters).");
+    private static readonly ApiParameter Size = ApiParameter.Integer("limit", "The maximum number of records per page.", 1, 500, byDefault: 50);
+    private static readonly ApiParameter ValueBytes = ApiParameter.Integer("valueBytes", "Each key, value and header is truncated to this many bytes.", 0, 16 << 20, byDefault: 64 << 10);
+    private static readonly ApiParameter ScanBytes = ApiParameter.Integer("scanBytes", "The page ends after this many bytes have been scanned.", 1, 64 << 20, byDefault: 16 << 20);
 
-    private static readonly ApiParameter Isolation = new("isolation", "With uncommitted, also the records of open and aborted transactions.")
+    private static readonly ApiParameter Isolation = new("isolation", "The isolation level. Use uncommitted to include records of open and aborted transactions.")
     {
         Words = ["committed", "uncommitted"],
         Default = "committed",
@@ -30,8 +30,8 @@ internal sealed record RecordQuery(
     internal static RecordQuery Of(ApiRequest request)
     {
         var (partition, offset, time) = ((int?)request.Integer(InPartition), request.Integer(AtOffset), request.Integer(AtTime));
-        if (offset is not null && time is not null) throw ApiException.Invalid("Both offset and time say where to begin. Give one of them.");
-        if (offset is not null && partition is null) throw ApiException.Invalid("Each partition counts its own offsets. Give a partition with the offset.");
+        if (offset is not null && time is not null) throw ApiException.Invalid("The parameters offset and time are mutually exclusive. Specify only one.");
+        if (offset is not null && partition is null) throw ApiException.Invalid("Offsets are per partition. Specify a partition with the offset.");
         var search = request.Text(WithText) is { } text ? Encoding.UTF8.GetBytes(text) : null;
         if (search is not null) Fold(search, search);
         return new RecordQuery(

@@ -17,7 +17,7 @@ internal static class RecordWriter
         RecordHeader[] headers =
         [
             .. (record.Headers ?? []).Select(static header => header is null
-                ? throw ApiException.Invalid("A header is null. Each is an object with a key.")
+                ? throw ApiException.Invalid("A header is null. Each header must be an object with a key.")
                 : new RecordHeader(header.Key, BytesOf(header.Value, $"value of header '{header.Key}'"))),
         ];
         var timestampMs = request.Services.Handlers.NowMs;
@@ -38,7 +38,7 @@ internal static class RecordWriter
         var row = RowOf(answer);
         return row.ErrorCode == ErrorCode.None
             ? new RecordReceipt(partition, row.BaseOffset, row.LogAppendTimeMs >= 0 ? row.LogAppendTimeMs : timestampMs)
-            : throw ApiException.Of(row.ErrorCode, $"{topic.Name}/{partition} has not confirmed the record", row.RecordErrors.FirstOrDefault()?.BatchIndexErrorMessage ?? row.ErrorMessage);
+            : throw ApiException.Of(row.ErrorCode, $"{topic.Name}/{partition} did not acknowledge the record", row.RecordErrors.FirstOrDefault()?.BatchIndexErrorMessage ?? row.ErrorMessage);
     }
 
     private static ProduceResponse.PartitionProduceResponse RowOf(ProduceResponse response) => response.Responses[0].PartitionResponses[0];
@@ -48,6 +48,6 @@ internal static class RecordWriter
         null => null,
         { Text: { } text, Base64: null } => Encoding.UTF8.GetBytes(text),
         { Text: null, Base64: { } bytes } => bytes,
-        _ => throw ApiException.Invalid($"The {what} takes either text or base64."),
+        _ => throw ApiException.Invalid($"The {what} must have either text or base64, but not both."),
     };
 }

@@ -14,7 +14,7 @@ internal static class TopicResource
 {
     private static readonly ConfigDefinition CleanupPolicy = TopicConfigs.Registry.Find(TopicConfigs.CleanupPolicy)!; // always registered
     private static readonly ApiParameter Sort = Paging.SortBy("partitions", "bytes", "records");
-    private static readonly ApiParameter Internal = ApiParameter.Flag("internal", "Also the topics that brokers keep for themselves.");
+    private static readonly ApiParameter Internal = ApiParameter.Flag("internal", "Whether to include internal topics.");
 
     internal static ApiParameter[] Parameters => [Paging.Search, Internal, Sort, Paging.Size, Paging.Token];
 
