@@ -12,7 +12,7 @@ namespace RaftLog.Server.AdminApi;
 
 /// <summary>
 /// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of ASP.NET Core routing, which
-/// builds its table at every startup and cannot distinguish a slash in a group id from an encoded slash.
+/// cannot distinguish the group ids <c>a/b</c> and <c>a%2Fb</c> (ADR 0025).
 /// </summary>
 /// <param name="gate">Authenticates and authorizes requests.</param>
 /// <param name="logger">Logs unexpected exceptions.</param>
