@@ -196,7 +196,7 @@ public class GroupLagTests(LiveCluster live)
 
         (await scene.RunAsync("explain group payments")).Fails(ExitCode.NotFound, "There is no group");
         (await scene.RunAsync("explain partition payments/0")).Fails(ExitCode.NotFound, "There is no topic");
-        (await scene.RunAsync("explain partition orders/3")).Fails(ExitCode.NotFound, "Its last is 2");
+        (await scene.RunAsync("explain partition orders/3")).Fails(ExitCode.NotFound, "The highest partition is 2");
         (await scene.RunAsync("explain partition orders")).Fails(ExitCode.WrongUse, "such as orders/0");
         (await scene.RunAsync("explain slow --for 1h")).Fails(ExitCode.WrongUse, "from 100ms to 2m");
     }

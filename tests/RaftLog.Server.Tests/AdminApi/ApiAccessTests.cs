@@ -42,12 +42,12 @@ public sealed class ApiAccessTests : IDisposable
         using var api = new ApiClient(broker);
         const string Topic = """{"name":"t"}""";
 
-        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(403, "not served under the name 'rebound.example'");
-        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "localhost.rebound.example")).AssertProblem(403, "not served under the name");
-        (await api.SendAsync("topics", alter: static r => r.Headers.Add("Sec-Fetch-Site", "cross-site"))).AssertProblem(403, "other sites");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Sec-Fetch-Site", "same-site"))).AssertProblem(403, "other sites");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "http://127.0.0.1:1"))).AssertProblem(403, "other sites");
-        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "null"))).AssertProblem(403, "other sites");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "rebound.example:9644")).AssertProblem(403, "requests for host 'rebound.example'");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Host = "localhost.rebound.example")).AssertProblem(403, "DNS rebinding");
+        (await api.SendAsync("topics", alter: static r => r.Headers.Add("Sec-Fetch-Site", "cross-site"))).AssertProblem(403, "Cross-site");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Sec-Fetch-Site", "same-site"))).AssertProblem(403, "Cross-site");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "http://127.0.0.1:1"))).AssertProblem(403, "Cross-site");
+        (await api.SendAsync("topics", Topic, static r => r.Headers.Add("Origin", "null"))).AssertProblem(403, "Cross-site");
         (await api.SendAsync("topics", Topic, static r => r.Content!.Headers.ContentType = new("text/plain"))).AssertProblem(415, "application/json");
 
         foreach (var host in (string[])["localhost:1", "[::1]:9644", "raftlog.localhost"])
@@ -64,12 +64,12 @@ public sealed class ApiAccessTests : IDisposable
         foreach (var route in ApiRoutes.All)
         {
             var reply = await api.SendAsync(route.Path, route.Body is null ? null : "{}");
-            reply.AssertProblem(401, "Log in");
+            reply.AssertProblem(401, "Authentication required");
             Assert.StartsWith("Basic", reply.Headers["WWW-Authenticate"], StringComparison.Ordinal);
         }
 
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("/metrics")).Status);
-        (await api.As("admin", "wrong").SendAsync("overview")).AssertProblem(401, "Log in");
+        (await api.As("admin", "wrong").SendAsync("overview")).AssertProblem(401, "Authentication required");
         Assert.Equal("User:admin", (await api.As("admin", Password).GetAsync<Overview>("overview")).User);
     }
 
@@ -79,7 +79,7 @@ public sealed class ApiAccessTests : IDisposable
         const string Token = "0123456789abcdef";
         await using var broker = await StartAsync(options => options.Admin.TokenFile = Write("token", Token));
         using var api = new ApiClient(broker);
-        (await api.SendAsync("topics")).AssertProblem(401, "Log in");
+        (await api.SendAsync("topics")).AssertProblem(401, "Authentication required");
 
         api.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", Token);
 
@@ -115,11 +115,11 @@ public sealed class ApiAccessTests : IDisposable
 
     /// <summary>The gate is asked directly, so that no test listens beyond loopback.</summary>
     [Theory]
-    [InlineData("address: 0.0.0.0, insecure: true", "10.0.0.1", "admin.insecure opens metrics and health only")]
+    [InlineData("address: 0.0.0.0, insecure: true", "10.0.0.1", "admin.insecure exposes only metrics and health")]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", null)]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "raftlog", null)]
-    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "rebound.example", "Without a login this API is not served")]
-    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", "Passwords are not taken here", "Basic YTpi")]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "rebound.example", "Unauthenticated requests for host")]
+    [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", "Password authentication is disabled", "Basic YTpi")]
     public async Task Beyond_loopback_strangers_get_in_only_when_that_is_said(string admin, string host, string? refusal, string? login = null)
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
@@ -161,7 +161,7 @@ public sealed class ApiAccessTests : IDisposable
             return Answers.ErrorsIn(await kafka.AskAsync(ApiKey.OffsetCommit, commit, 8)).Length == 0;
         });
 
-        (await anna.SendAsync("topics")).AssertProblem(403, "Describe on the cluster, which User:anna lacks");
+        (await anna.SendAsync("topics")).AssertProblem(403, "User:anna lacks the permission Describe on the cluster");
         await AllowAsync(AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName);
         await AllowAsync(AclOperation.Describe, AclResource.Topic, "hers");
 

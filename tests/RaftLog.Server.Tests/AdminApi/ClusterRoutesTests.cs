@@ -68,7 +68,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
 
         Assert.Equal(expected, string.Join(' ', first.Items.Concat(second.Items).Select(static topic => topic.Name[^1])));
         Assert.Equal((3, 3, null), (first.Total, second.Total, second.NextPageToken));
-        (await cluster.Api.SendAsync($"events?pageToken={first.NextPageToken}")).AssertProblem(400, "not from this list");
+        (await cluster.Api.SendAsync($"events?pageToken={first.NextPageToken}")).AssertProblem(400, "invalid for this list");
     }
 
     [Fact]
@@ -129,21 +129,21 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     [Theory]
     [InlineData("nowhere", null, 404, "There is no route /api/v1/nowhere")]
     [InlineData("/api/v2/topics", null, 404, "/openapi/v1.json lists")]
-    [InlineData("overview", "{}", 405, "takes GET, not POST")]
-    [InlineData("topics?serach=x", null, 400, "There is no parameter 'serach' here. This route takes search, internal")]
-    [InlineData("topics?limit=0", null, 400, "a whole number from 1 to 1000")]
+    [InlineData("overview", "{}", 405, "supports GET, not POST")]
+    [InlineData("topics?serach=x", null, 400, "Unknown parameter 'serach'. This route accepts search, internal")]
+    [InlineData("topics?limit=0", null, 400, "an integer from 1 to 1000")]
     [InlineData("topics?limit=1&limit=2", null, 400, "given 2 times")]
-    [InlineData("topics?sort=size", null, 400, "It takes name, -name, partitions")]
-    [InlineData("topics?pageToken=%25", null, 400, "not from this list")]
+    [InlineData("topics?sort=size", null, 400, "one of: name, -name, partitions")]
+    [InlineData("topics?pageToken=%25", null, 400, "invalid for this list")]
     [InlineData("brokers/9/configs", null, 404, "The brokers are 1, 2, 3.")]
     [InlineData("groups/nobody", null, 404, "There is no group 'nobody'.")]
     [InlineData("topics", "", 400, "name (required), partitions")]
     [InlineData("topics", "null", 400, "name (required)")]
-    [InlineData("topics", """{"name":null}""", 400, "wrong at $.name")]
-    [InlineData("topics", """{"name":"t","dryrun":true}""", 400, "wrong at $.dryrun")]
-    [InlineData("topics", """{"name":"t","dryRun":true,"dryRun":false}""", 400, "wrong at $.dryRun")]
-    [InlineData("topics", """{"name":"t","partitions":"many"}""", 400, "wrong at $.partitions")]
-    [InlineData("topics", """{"name":"\ud800"}""", 400, "wrong at $.name")]
+    [InlineData("topics", """{"name":null}""", 400, "invalid at $.name")]
+    [InlineData("topics", """{"name":"t","dryrun":true}""", 400, "invalid at $.dryrun")]
+    [InlineData("topics", """{"name":"t","dryRun":true,"dryRun":false}""", 400, "invalid at $.dryRun")]
+    [InlineData("topics", """{"name":"t","partitions":"many"}""", 400, "invalid at $.partitions")]
+    [InlineData("topics", """{"name":"\ud800"}""", 400, "invalid at $.name")]
     [InlineData("topics", """{"name":"a b"}""", 400, "Topic name is invalid")]
     [InlineData("topics", """{"name":"t","replicationFactor":4}""", 400, "The topic cannot be created")]
     [InlineData("topics", """{"name":"t","configs":{"retention.ms":"soon"}}""", 400, "retention.ms")]

@@ -160,16 +160,16 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
     }
 
     [Theory]
-    [InlineData(""" "to":"plan" """, 400, "takes the field plan")]
-    [InlineData(""" "to":"end","plan":[] """, 400, "no other move takes it")]
+    [InlineData(""" "to":"plan" """, 400, "'plan' is required")]
+    [InlineData(""" "to":"end","plan":[] """, 400, "is plan, and not allowed otherwise")]
     [InlineData(""" "to":"plan","plan":[] """, 400, "at least one partition")]
     [InlineData(""" "to":"plan","plan":[null] """, 400, "at least one partition")]
-    [InlineData(""" "to":"plan","plan":[{"partition":0,"before":4,"after":1},{"partition":0,"before":4,"after":2}] """, 400, "none twice")]
-    [InlineData(""" "to":"sideways" """, 400, "wrong at $.to")]
-    [InlineData(""" "to":"offset" """, 400, "takes a value")]
-    [InlineData(""" "to":"end","value":1 """, 400, "takes none")]
+    [InlineData(""" "to":"plan","plan":[{"partition":0,"before":4,"after":1},{"partition":0,"before":4,"after":2}] """, 400, "without duplicates")]
+    [InlineData(""" "to":"sideways" """, 400, "invalid at $.to")]
+    [InlineData(""" "to":"offset" """, 400, "'value' is required")]
+    [InlineData(""" "to":"end","value":1 """, 400, "shift, and not allowed otherwise")]
     [InlineData(""" "to":"time","value":-2 """, 400, "cannot be negative")]
-    [InlineData(""" "to":"end","partitions":[] """, 400, "Leave it out to move all.")]
+    [InlineData(""" "to":"end","partitions":[] """, 400, "Omit it to reset all partitions.")]
     [InlineData(""" "to":"end","partitions":[2] """, 404, "has no partition 2")]
     [InlineData(""" "to":"shift","value":1 """, 400, "has no offset in unmoved/1 to shift")]
     public async Task A_move_that_is_wrong_moves_nothing(string fields, int status, string said)

@@ -121,13 +121,13 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     }
 
     [Theory]
-    [InlineData("?offset=1", null, 400, "Give a partition with the offset.")]
-    [InlineData("?partition=0&offset=1&time=1", null, 400, "Give one of them.")]
-    [InlineData("?partition=1", null, 404, "has no partition 1. Its last is 0.")]
-    [InlineData("?pageToken=bmV3ZXN0IHg", null, 400, "not from this list")]
+    [InlineData("?offset=1", null, 400, "Specify a partition with the offset.")]
+    [InlineData("?partition=0&offset=1&time=1", null, 400, "mutually exclusive")]
+    [InlineData("?partition=1", null, 404, "has no partition 1. The highest partition is 0.")]
+    [InlineData("?pageToken=bmV3ZXN0IHg", null, 400, "invalid for this list")]
     [InlineData("", """{"partition":-1}""", 404, "has no partition -1")]
-    [InlineData("", """{"value":{"text":"a","base64":"YQ=="}}""", 400, "The value takes either text or base64.")]
-    [InlineData("", """{"value":{"base64":"!"}}""", 400, "wrong at $.value.base64")]
+    [InlineData("", """{"value":{"text":"a","base64":"YQ=="}}""", 400, "The value must have either text or base64")]
+    [InlineData("", """{"value":{"base64":"!"}}""", 400, "invalid at $.value.base64")]
     [InlineData("", """{"headers":[null]}""", 400, "A header is null.")]
     public async Task What_is_wrong_is_said(string query, string? body, int status, string said)
     {
@@ -143,7 +143,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
 
         var reply = await cluster.Api.SettledAsync("topics/limited/records", $$$"""{"value":{"text":"{{{new string('x', 2 << 20)}}}"}}""");
 
-        reply.AssertProblem(413, "limited/0 has not confirmed the record");
+        reply.AssertProblem(413, "limited/0 did not acknowledge the record");
     }
 
     private static string ValuesOf(RecordPage page) => string.Join(' ', page.Items.Select(static record => Encoding.UTF8.GetString(record.Value?.Base64 ?? [])));
