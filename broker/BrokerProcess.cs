@@ -11,7 +11,7 @@ internal static class BrokerProcess
     /// <returns>One of <see cref="ExitCode"/>.</returns>
     public static async Task<int> RunAsync(string[] arguments, CancellationToken stop = default)
     {
-        StandardStreams.FillGaps();
+        StandardStreams.ReserveClosedDescriptors();
 
         // Run socket completions inline on the polling thread, which saves a thread switch per request. The runtime reads this variable when the
         // first socket is created. A value set by the user is kept.
@@ -19,7 +19,7 @@ internal static class BrokerProcess
 
         using var signals = new StopSignals();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(signals.Token, stop);
-        var errors = StandardStreams.Protect();
+        var errors = StandardStreams.IgnoreWriteErrors();
         var program = new BrokerProgram(Console.Out, Console.Error, RunningServer.StartAsync, TimeProvider.System) { LogOutput = errors };
         return await program.RunAsync(arguments, either.Token);
     }

@@ -17,14 +17,14 @@ namespace RaftLog.Broker;
 internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartBroker start, TimeProvider time)
 {
     /// <summary>
-    /// The time allowed for in-flight requests to finish. Together with <see cref="StopLimit"/>, it keeps shutdown within the promised 15 s.
+    /// The time allowed for in-flight requests to finish. Together with <see cref="StopTimeout"/>, it keeps shutdown within the promised 15 s.
     /// </summary>
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(13);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(13);
 
     /// <summary>The drain before a restart that follows a metadata recovery. It is short, because the broker serves outdated metadata meanwhile.</summary>
-    private static readonly TimeSpan RejoinDrain = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RejoinDrainTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Read before the broker opens its files: on Linux it needs a file descriptor, and none may be left afterwards.</summary>
     private readonly DateTime _processStart = Process.GetCurrentProcess().StartTime.ToUniversalTime();
@@ -40,7 +40,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
     public async Task<int> RunAsync(string[] arguments, CancellationToken stop)
     {
         var commandLine = BrokerCommandLine.Parse(arguments);
-        if (commandLine.Problem is not null) return await RefuseAsync([commandLine.Problem], "see raftlog-broker --help");
+        if (commandLine.Problem is not null) return await ReportUsageErrorsAsync([commandLine.Problem], "see raftlog-broker --help");
 
         switch (commandLine.Verb)
         {
@@ -55,7 +55,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
                     commandLine.ConfigFile, ReadEnvironment(), commandLine.Settings, new KafkaConfigRules());
                 return configuration.IsValid
                     ? await RunBrokerAsync(configuration, stop)
-                    : await RefuseAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/reference/configuration.md");
+                    : await ReportUsageErrorsAsync(configuration.Errors.Select(e => e.ToString()), "reference: docs/reference/configuration.md");
         }
     }
 
@@ -93,12 +93,12 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
             return await FailAsync(logger, "cannot start", e);
         }
 
-        await AnnounceAsync(logger, options, broker);
-        manager.Tell(ServiceState.Ready);
+        await ReportReadyAsync(logger, options, broker);
+        manager.Notify(ServiceState.Ready);
         return await WaitAsync(logger, manager, broker, stop);
     }
 
-    private async Task AnnounceAsync(ILogger logger, BrokerOptions options, IRunningBroker broker)
+    private async Task ReportReadyAsync(ILogger logger, BrokerOptions options, IRunningBroker broker)
     {
         var startup = time.GetUtcNow().UtcDateTime - _processStart;
         var kafka = ReadyLine.Reachable(broker.KafkaEndpoints.First());
@@ -120,7 +120,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
             {
                 if (broker.Completion.Exception?.InnerException is MetadataSupersededException)
                 {
-                    await broker.StopAsync(RejoinDrain);
+                    await broker.StopAsync(RejoinDrainTimeout);
                     return stop.IsCancellationRequested ? ExitCode.Stopped : null;
                 }
 
@@ -133,16 +133,16 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
             }
         }
 
-        manager.Tell(ServiceState.Stopping);
-        Log.Draining(logger, (int)Drain.TotalSeconds);
+        manager.Notify(ServiceState.Stopping);
+        Log.Draining(logger, (int)DrainTimeout.TotalSeconds);
         try
         {
-            await broker.StopAsync(Drain).WaitAsync(StopLimit, time, CancellationToken.None);
+            await broker.StopAsync(DrainTimeout).WaitAsync(StopTimeout, time, CancellationToken.None);
             Log.Stopped(logger);
         }
         catch (TimeoutException)
         {
-            Log.DrainTimedOut(logger, (int)StopLimit.TotalSeconds);
+            Log.DrainTimedOut(logger, (int)StopTimeout.TotalSeconds);
         }
         catch (Exception e)
         {
@@ -160,7 +160,7 @@ internal sealed class BrokerProgram(TextWriter stdout, TextWriter stderr, StartB
         return ExitCode.Failed;
     }
 
-    private async Task<int> RefuseAsync(IEnumerable<string> problems, string hint)
+    private async Task<int> ReportUsageErrorsAsync(IEnumerable<string> problems, string hint)
     {
         foreach (var problem in problems) await stderr.WriteLineAsync(problem);
         await stderr.WriteLineAsync(hint);

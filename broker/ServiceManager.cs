@@ -10,12 +10,12 @@ namespace RaftLog.Broker;
 internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider time, ILogger logger)
 {
     /// <summary>The startup timeout extension that each notification requests.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StartTimeoutExtension = TimeSpan.FromMinutes(1);
 
     /// <summary>A fraction of the extension, because a busy machine may send a notification late.</summary>
-    private static readonly TimeSpan ReportInterval = Patience / 6;
+    private static readonly TimeSpan ReportInterval = StartTimeoutExtension / 6;
 
-    private int _isUnheard;
+    private int _isFailureLogged;
 
     /// <summary>
     /// Keeps extending the startup timeout until the result is disposed. Startup may have to wait for the other seeds or recover a large log, and a
@@ -25,11 +25,11 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
     internal IDisposable? ExtendStart()
     {
         if (!notifier.IsEnabled) return null;
-        var state = new ServiceState($"EXTEND_TIMEOUT_USEC={(long)Patience.TotalMicroseconds}");
-        return time.CreateTimer(_ => Tell(state), null, TimeSpan.Zero, ReportInterval);
+        var state = new ServiceState($"EXTEND_TIMEOUT_USEC={(long)StartTimeoutExtension.TotalMicroseconds}");
+        return time.CreateTimer(_ => Notify(state), null, TimeSpan.Zero, ReportInterval);
     }
 
-    internal void Tell(ServiceState state)
+    internal void Notify(ServiceState state)
     {
         if (!notifier.IsEnabled) return;
         try
@@ -39,7 +39,7 @@ internal sealed class ServiceManager(ISystemdNotifier notifier, TimeProvider tim
         catch (Exception e)
         {
             // Catch everything: the socket address comes from the environment, and the broker does not depend on it.
-            if (Interlocked.Exchange(ref _isUnheard, 1) == 0) Log.ServiceManagerNotTold(logger, e.Message);
+            if (Interlocked.Exchange(ref _isFailureLogged, 1) == 0) Log.ServiceManagerNotTold(logger, e.Message);
         }
     }
 }

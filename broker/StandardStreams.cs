@@ -6,7 +6,7 @@ namespace RaftLog.Broker;
 /// <summary>Guards the process's stdout and stderr so that their failures never terminate the broker.</summary>
 internal static class StandardStreams
 {
-    private const int LastOfThem = 2;
+    private const int StderrDescriptor = 2;
 
     /// <summary>Large enough to write most lines in one call, so they do not interleave with the output of other processes.</summary>
     private const int BufferChars = 4096;
@@ -18,13 +18,13 @@ internal static class StandardStreams
     /// Opens /dev/null for each standard stream that was closed at process start. Otherwise the next file or socket would get that descriptor and
     /// receive log lines. Must be called before anything is opened.
     /// </summary>
-    internal static void FillGaps()
+    internal static void ReserveClosedDescriptors()
     {
         if (OperatingSystem.IsWindows()) return;
         while (true)
         {
             var handle = File.OpenHandle("/dev/null", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
-            if (handle.DangerousGetHandle() > LastOfThem)
+            if (handle.DangerousGetHandle() > StderrDescriptor)
             {
                 handle.Dispose();
                 return;
@@ -36,7 +36,7 @@ internal static class StandardStreams
 
     /// <summary>Makes <see cref="Console"/> ignore failed writes.</summary>
     /// <returns>The wrapper around stderr, which reports dropped lines.</returns>
-    internal static BestEffortStream Protect()
+    internal static BestEffortStream IgnoreWriteErrors()
     {
         Console.SetOut(WriterOf(new BestEffortStream(Console.OpenStandardOutput()), Console.Out.Encoding));
         var errors = new BestEffortStream(Console.OpenStandardError());

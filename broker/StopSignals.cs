@@ -13,12 +13,12 @@ internal sealed class StopSignals : IDisposable
     private readonly PosixSignalRegistration _interrupt;
     private readonly PosixSignalRegistration _hangUp;
 
-    /// <param name="outlivesTerminal">False to keep the default SIGHUP behavior, for interactive commands.</param>
-    public StopSignals(bool outlivesTerminal = true)
+    /// <param name="ignoresSighup">False to keep the default SIGHUP behavior, for interactive commands.</param>
+    public StopSignals(bool ignoresSighup = true)
     {
         _terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle);
         _interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle);
-        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel |= outlivesTerminal);
+        _hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => context.Cancel |= ignoresSighup);
     }
 
     public CancellationToken Token => _stop.Token;

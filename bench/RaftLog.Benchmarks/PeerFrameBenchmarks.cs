@@ -112,7 +112,7 @@ public class PeerFrameBenchmarks : IFrameSink
 
     void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw new NotSupportedException();
 
-    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
+    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
 
     void IFrameSink.OnPing(ulong number) => throw new NotSupportedException();
 

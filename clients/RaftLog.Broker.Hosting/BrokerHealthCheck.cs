@@ -7,9 +7,9 @@ namespace RaftLog.Broker.Hosting;
 internal sealed class BrokerHealthCheck(RaftLogBroker broker) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(Judge(context.Registration.FailureStatus));
+        Task.FromResult(Evaluate(context.Registration.FailureStatus));
 
-    private HealthCheckResult Judge(HealthStatus failure)
+    private HealthCheckResult Evaluate(HealthStatus failure)
     {
         if (broker.Server is not { } server) return new HealthCheckResult(failure, "The broker has not started yet.");
         if (server.Completion.IsFaulted) return new HealthCheckResult(failure, $"The broker has failed: {server.Completion.Exception.InnerException!.Message}"); // faulted

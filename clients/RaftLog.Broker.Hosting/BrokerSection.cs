@@ -12,13 +12,13 @@ internal static class BrokerSection
     internal static BrokerOptions Read(IConfigurationSection section)
     {
         var configuration = BrokerConfiguration.OfSection(section.Path, Leaves(section, ""), new KafkaConfigRules());
-        List<string> faults = [.. configuration.Errors.Select(static e => e.ToString())];
+        List<string> errors = [.. configuration.Errors.Select(static e => e.ToString())];
 
         // Otherwise a misspelled section name would start an empty broker in a different folder.
-        if (!section.Exists()) faults.Add($"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one.");
-        if (section.Value is not null) faults.Add($"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it.");
-        if (section.GetSection("Logging").Exists()) faults.Add($"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging.");
-        return faults.Count == 0 ? configuration.Options : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), faults);
+        if (!section.Exists()) errors.Add($"{section.Path}: the configuration has no such section. Add it, or call AddRaftLogBroker without one.");
+        if (section.Value is not null) errors.Add($"{section.Path}: expected a section, found a plain value. Put the keys of broker.yaml below it.");
+        if (section.GetSection("Logging").Exists()) errors.Add($"{section.Path}:Logging: the broker writes to the application's log. Leave this out, and set the application's Logging.");
+        return errors.Count == 0 ? configuration.Options : throw new OptionsValidationException(section.Path, typeof(BrokerOptions), errors);
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Leaves(IConfigurationSection section, string prefix)

@@ -12,7 +12,7 @@ namespace RaftLog.Broker.Hosting;
 internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker broker, ILoggerFactory loggers) : BackgroundService, IHostedLifecycleService
 {
     /// <summary>The time allowed for in-flight requests to finish at shutdown.</summary>
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -27,7 +27,7 @@ internal sealed class BrokerService(Func<BrokerOptions> read, RaftLogBroker brok
 
     public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public Task StoppedAsync(CancellationToken cancellationToken) => broker.Server?.StopAsync(Drain) ?? Task.CompletedTask;
+    public Task StoppedAsync(CancellationToken cancellationToken) => broker.Server?.StopAsync(DrainTimeout) ?? Task.CompletedTask;
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) => broker.Server!.Completion.WaitAsync(stoppingToken); // set at startup
 }

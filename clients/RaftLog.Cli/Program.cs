@@ -1,6 +1,6 @@
 using RaftLog.Broker;
 using RaftLog.Cli;
 
-StandardStreams.FillGaps();
-using var signals = new StopSignals(outlivesTerminal: false);
+StandardStreams.ReserveClosedDescriptors();
+using var signals = new StopSignals(ignoresSighup: false);
 return await CliProgram.RunAsync(args, ProcessCliEnvironment.Create(), signals.Token);

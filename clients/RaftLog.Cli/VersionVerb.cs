@@ -9,7 +9,7 @@ internal sealed class VersionVerb() : Verb("version", "Show the version of this 
     internal override Task RunAsync(Invocation run)
     {
         var row = new Row { { "version", BuildIdentity.Version }, { "commit", BuildIdentity.Commit }, { "platform", RuntimeInformation.RuntimeIdentifier } };
-        run.Output.Sentence("Version", row, $"raftlog {BuildIdentity.Version} ({BuildIdentity.Commit})");
+        run.Output.ItemWithMessage("Version", row, $"raftlog {BuildIdentity.Version} ({BuildIdentity.Commit})");
         return Task.CompletedTask;
     }
 }

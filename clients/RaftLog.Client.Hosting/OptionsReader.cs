@@ -26,12 +26,12 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(RaftLogClientOptions.RetryBackoff)] = static (o, text) => o.RetryBackoff = Duration(text),
         [nameof(RaftLogClientOptions.RetryBackoffMax)] = static (o, text) => o.RetryBackoffMax = Duration(text),
         [nameof(RaftLogClientOptions.MetadataAgeMax)] = static (o, text) => o.MetadataAgeMax = Duration(text),
-        [nameof(RaftLogClientOptions.MemoryBytesMax)] = static (o, text) => o.MemoryBytesMax = Whole(text),
+        [nameof(RaftLogClientOptions.MemoryBytesMax)] = static (o, text) => o.MemoryBytesMax = ParseInteger(text),
     };
 
     private static readonly Dictionary<string, Action<TlsOptions, string>> TlsKeys = new(StringComparer.OrdinalIgnoreCase)
     {
-        [nameof(TlsOptions.Enabled)] = static (o, text) => o.Enabled = YesOrNo(text),
+        [nameof(TlsOptions.Enabled)] = static (o, text) => o.Enabled = ParseBoolean(text),
         [nameof(TlsOptions.CaFile)] = static (o, text) => o.CaFile = text,
         [nameof(TlsOptions.CaPem)] = static (o, text) => o.CaPem = text,
         [nameof(TlsOptions.CertificateFile)] = static (o, text) => o.CertificateFile = text,
@@ -44,7 +44,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     private static readonly Dictionary<string, Action<CertificateStoreOptions, string>> StoreKeys = new(StringComparer.OrdinalIgnoreCase)
     {
-        [nameof(CertificateStoreOptions.Location)] = static (o, text) => o.Location = Named<StoreLocation>(text, "store location"),
+        [nameof(CertificateStoreOptions.Location)] = static (o, text) => o.Location = ParseEnum<StoreLocation>(text, "store location"),
         [nameof(CertificateStoreOptions.Name)] = static (o, text) => o.Name = text,
         [nameof(CertificateStoreOptions.Thumbprint)] = static (o, text) => o.Thumbprint = text,
         [nameof(CertificateStoreOptions.Subject)] = static (o, text) => o.Subject = text,
@@ -52,10 +52,10 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
 
     private static readonly Dictionary<string, Action<SaslOptions, string>> SaslKeys = new(StringComparer.OrdinalIgnoreCase)
     {
-        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = Named<SaslMechanism>(text, "mechanism"),
+        [nameof(SaslOptions.Mechanism)] = static (o, text) => o.Mechanism = ParseEnum<SaslMechanism>(text, "mechanism"),
         [nameof(SaslOptions.Username)] = static (o, text) => o.Username = text,
         [nameof(SaslOptions.Password)] = static (o, text) => o.Password = text,
-        [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = YesOrNo(text),
+        [nameof(SaslOptions.AllowUnencryptedSecrets)] = static (o, text) => o.AllowUnencryptedSecrets = ParseBoolean(text),
     };
 
     private static readonly Dictionary<string, Action<OidcOptions, string>> OidcKeys = new(StringComparer.OrdinalIgnoreCase)
@@ -65,11 +65,11 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         [nameof(OidcOptions.ClientSecret)] = static (o, text) => o.ClientSecret = text,
         [nameof(OidcOptions.Scope)] = static (o, text) => o.Scope = text,
         [nameof(OidcOptions.Audience)] = static (o, text) => o.Audience = text,
-        [nameof(OidcOptions.SendCredentialsInBody)] = static (o, text) => o.SendCredentialsInBody = YesOrNo(text),
+        [nameof(OidcOptions.SendCredentialsInBody)] = static (o, text) => o.SendCredentialsInBody = ParseBoolean(text),
         [nameof(OidcOptions.CaFile)] = static (o, text) => o.CaFile = text,
     };
 
-    private readonly List<string> _faults = [];
+    private readonly List<string> _errors = [];
     private ILogger _log = NullLogger.Instance;
 
     /// <exception cref="OptionsValidationException">Some keys are invalid. The exception lists them all.</exception>
@@ -80,12 +80,12 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         {
             options.BootstrapServers = servers;
             if (section.GetChildren().Any(static c => Is(c, nameof(RaftLogClientOptions.BootstrapServers))))
-                _faults.Add($"{section.Path}: its plain value and its {nameof(RaftLogClientOptions.BootstrapServers)} both name brokers. Leave one of them out.");
+                _errors.Add($"{section.Path}: its plain value and its {nameof(RaftLogClientOptions.BootstrapServers)} both name brokers. Leave one of them out.");
         }
         else if (!section.Exists())
         {
             // Otherwise a misspelled section name would silently select the default broker on localhost.
-            _faults.Add($"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}.");
+            _errors.Add($"{section.Path}: the configuration has no such section. Add it with a {nameof(RaftLogClientOptions.BootstrapServers)}.");
         }
 
         foreach (var child in section.GetChildren())
@@ -108,7 +108,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             }
         }
 
-        if (_faults.Count > 0) throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _faults);
+        if (_errors.Count > 0) throw new OptionsValidationException(section.Path, typeof(RaftLogClientOptions), _errors);
     }
 
     /// <summary>Checks that a key has children and no value. The error gives the fix but omits the value, which may be a secret.</summary>
@@ -117,19 +117,19 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         if (part.Value is null && part.GetChildren().Any())
         {
             // Only a warning, because existing applications run with such configuration.
-            if (IsTakenBack(part.Path)) OptionsLog.NullChangesNothing(_log, part.Path, remedy);
+            if (IsOverriddenWithNull(part.Path)) OptionsLog.NullChangesNothing(_log, part.Path, remedy);
             return true;
         }
 
         // JSON null and {} are indistinguishable here, although null may mean "no TLS" and {} "default TLS".
-        _faults.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}.");
+        _errors.Add($"{part.Path}: {(part.Value is null ? "null or {}" : "a plain value")} is not valid here. Write {part.Path}:{remedy}.");
         return false;
     }
 
     /// <summary>
     /// Returns true if a later provider sets a section to null after an earlier provider gave it keys. The merged result keeps the keys.
     /// </summary>
-    private bool IsTakenBack(string path)
+    private bool IsOverriddenWithNull(string path)
     {
         foreach (var source in (application as IConfigurationRoot)?.Providers.Reverse() ?? [])
         {
@@ -151,7 +151,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
             return servers.Contains(null) ? null : string.Join(',', servers);
         }
 
-        _faults.Add($"{key.Path}: must be a string or a list of strings. Write node1:9092,node2:9092.");
+        _errors.Add($"{key.Path}: must be a string or a list of strings. Write node1:9092,node2:9092.");
         return null;
     }
 
@@ -226,7 +226,7 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
     {
         if (!keys.TryGetValue(key.Key, out var set))
         {
-            _faults.Add($"{key.Path}: unknown key. {Advise(key.Key, [.. keys.Keys, .. others])}");
+            _errors.Add($"{key.Path}: unknown key. {SuggestKey(key.Key, [.. keys.Keys, .. others])}");
             return;
         }
 
@@ -237,21 +237,21 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         }
         catch (FormatException e)
         {
-            _faults.Add($"{key.Path}: {e.Message}");
+            _errors.Add($"{key.Path}: {e.Message}");
         }
     }
 
     /// <summary>Returns a key's required value. If there is none, records an error and returns null.</summary>
     private string? ValueOf(IConfigurationSection key)
     {
-        if (key.GetChildren().Any()) _faults.Add($"{key.Path}: expected a single value, found a list or a section.");
-        else if (string.IsNullOrEmpty(key.Value)) _faults.Add($"{key.Path}: has no value. Write one, or leave the key out.");
+        if (key.GetChildren().Any()) _errors.Add($"{key.Path}: expected a single value, found a list or a section.");
+        else if (string.IsNullOrEmpty(key.Value)) _errors.Add($"{key.Path}: has no value. Write one, or leave the key out.");
         else return key.Value;
         return null;
     }
 
     /// <summary>Suggests the closest valid key, or lists all valid keys.</summary>
-    private static string Advise(string written, string[] keys) =>
+    private static string SuggestKey(string written, string[] keys) =>
         Spelling.Closest(written, keys) is { } meant ? $"Did you mean {meant}?" : $"Valid keys: {string.Join(", ", keys)}.";
 
     private static bool Is(IConfigurationSection child, string key) => child.Key.Equals(key, StringComparison.OrdinalIgnoreCase);
@@ -269,12 +269,12 @@ internal sealed class OptionsReader(IConfigurationSection section, IConfiguratio
         // The text is not quoted: a URL may hold a secret.
         Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : throw new FormatException("is not an absolute URL. Write https://host/path.");
 
-    private static long Whole(string text) =>
+    private static long ParseInteger(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var value) ? value : throw new FormatException($"'{text}' is not an integer.");
 
-    private static bool YesOrNo(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
+    private static bool ParseBoolean(string text) => bool.TryParse(text, out var value) ? value : throw new FormatException($"'{text}' is neither true nor false.");
 
-    private static T Named<T>(string text, string what)
+    private static T ParseEnum<T>(string text, string what)
         where T : struct, Enum =>
         // Enum.Parse alone would also accept numbers and lists.
         Enum.GetNames<T>().Contains(text, StringComparer.OrdinalIgnoreCase)

@@ -9,21 +9,21 @@ namespace RaftLog.Client;
 internal sealed record Problem(ErrorCode Code, string? Where = null, string? Detail = null, Exception? Cause = null, string? Remedy = null)
 {
     /// <summary>The error message.</summary>
-    internal string Sentence => Detail ?? Code.DefaultMessage();
+    internal string Description => Detail ?? Code.DefaultMessage();
 
     internal bool IsRetriable => Remedy is null && Code.IsRetriable();
 
     /// <summary>True if a read-only request should be retried, which includes UNKNOWN_SERVER_ERROR.</summary>
-    internal bool MayPass => IsRetriable || (Remedy is null && Code == ErrorCode.UnknownServerError);
+    internal bool MayBeTransient => IsRetriable || (Remedy is null && Code == ErrorCode.UnknownServerError);
 
     /// <summary>Combines the errors of interchangeable brokers. The result is retriable if either error is.</summary>
     internal static Problem OfBrokers(Problem? earlier, Problem later)
     {
         if (earlier is null) return later;
         if (earlier.IsRetriable == later.IsRetriable) return earlier;
-        var (passing, lasting) = later.IsRetriable ? (later, earlier) : (earlier, later);
-        var remedy = lasting.Remedy ?? ErrorRemedies.For(lasting.Code);
-        return passing with { Detail = $"{passing.Sentence} Also failed at {lasting.Where}: {lasting.Sentence} {remedy}" };
+        var (transient, permanent) = later.IsRetriable ? (later, earlier) : (earlier, later);
+        var remedy = permanent.Remedy ?? ErrorRemedies.For(permanent.Code);
+        return transient with { Detail = $"{transient.Description} Also failed at {permanent.Where}: {permanent.Description} {remedy}" };
     }
 
     /// <summary>Selects the error to report when all partitions must succeed. A non-retriable error takes precedence.</summary>

@@ -80,12 +80,12 @@ public sealed class RaftLogClient : IAsyncDisposable
         if (settings.Transactions is { } transactions)
         {
             var session = new TransactionSession(this, settings, transactions);
-            Adopt(session);
+            Register(session);
             return new Producer<TKey, TValue>(session, keys, values);
         }
 
         var records = new RecordAccumulator(this, settings, ProduceConnections);
-        Adopt(records);
+        Register(records);
         return new Producer<TKey, TValue>(records, keys, values);
     }
 
@@ -102,7 +102,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
         var limits = new FetchLimits(options.FetchWaitMax, options.FetchBytesMax, options.PartitionBytesMax, options.Isolation);
         var reader = new Reader<TKey, TValue>(this, topic, limits, keys, values);
-        Adopt(reader);
+        Register(reader);
         return reader;
     }
 
@@ -116,7 +116,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var keys = options.KeyDeserializer ?? Serdes.Default<TKey>(nameof(options.KeyDeserializer));
         var values = options.ValueDeserializer ?? Serdes.Default<TValue>(nameof(options.ValueDeserializer));
         var consumer = new Consumer<TKey, TValue>(this, settings, keys, values);
-        Adopt(consumer);
+        Register(consumer);
         return consumer;
     }
 
@@ -131,7 +131,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         var retryDeadline = new RetryDeadline($"Connecting to {Options.BootstrapServers}", Options.ConnectTimeout, Options);
         try
         {
-            await Metadata.AskAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout).ConfigureAwait(false);
+            await Metadata.RequestAsync([], mayCreate: false, ct, lastTimeout: Options.ConnectTimeout).ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {
@@ -159,21 +159,21 @@ public sealed class RaftLogClient : IAsyncDisposable
         finally
         {
             // The application's callbacks may throw.
-            CloseAfterAll();
+            CloseIfUnused();
         }
     }
 
     /// <summary>Stops tracking a disposed producer, consumer or reader.</summary>
-    internal void Forget(IAsyncDisposable child)
+    internal void Unregister(IAsyncDisposable child)
     {
         lock (_gate) _children.Remove(child);
-        CloseAfterAll();
+        CloseIfUnused();
     }
 
     /// <summary>
     /// Closes the connections after the last child has closed. A consumer disposed from its own callback closes later and must still commit.
     /// </summary>
-    private void CloseAfterAll()
+    private void CloseIfUnused()
     {
         lock (_gate)
         {
@@ -185,7 +185,7 @@ public sealed class RaftLogClient : IAsyncDisposable
         _connections.Dispose();
     }
 
-    private void Adopt(IAsyncDisposable child)
+    private void Register(IAsyncDisposable child)
     {
         lock (_gate)
         {

@@ -14,22 +14,22 @@ public sealed class RaftLogException : Exception
     public RaftLogException(ErrorCode errorCode, string? message = null, Exception? innerException = null)
         : base(message ?? errorCode.DefaultMessage(), innerException)
     {
-        (What, Problem) = ("The call", new Problem(errorCode, Detail: message, Cause: innerException));
+        (Operation, Problem) = ("The call", new Problem(errorCode, Detail: message, Cause: innerException));
         (ErrorCode, IsRetriable) = (errorCode, Problem.IsRetriable);
     }
 
-    internal RaftLogException(string what, Problem problem, TimeSpan elapsed)
-        : base(Describe(what, problem, elapsed), problem.Cause)
+    internal RaftLogException(string operation, Problem problem, TimeSpan elapsed)
+        : base(Describe(operation, problem, elapsed), problem.Cause)
     {
         (ErrorCode, IsRetriable, Where, Elapsed) = (problem.Code, problem.IsRetriable, problem.Where, elapsed);
-        (What, Problem) = (what, problem);
+        (Operation, Problem) = (operation, problem);
     }
 
     private RaftLogException(RaftLogException original, string message)
         : base(message, original)
     {
         (ErrorCode, IsRetriable, Where, Elapsed) = (original.ErrorCode, original.IsRetriable, original.Where, original.Elapsed);
-        (IsFatal, What, Problem) = (original.IsFatal, original.What, original.Problem);
+        (IsFatal, Operation, Problem) = (original.IsFatal, original.Operation, original.Problem);
     }
 
     /// <summary>The broker's error code, or <see cref="ErrorCode.NetworkException"/> if no broker was reachable.</summary>
@@ -50,21 +50,21 @@ public sealed class RaftLogException : Exception
     public TimeSpan Elapsed { get; init; }
 
     /// <summary>The call that failed: <c>Creating topic orders</c>.</summary>
-    internal string What { get; }
+    internal string Operation { get; }
 
     /// <summary>The error of the last attempt.</summary>
     internal Problem Problem { get; }
 
     /// <summary>Copies the exception for another waiter, so that each waiter throws its own instance.</summary>
-    internal RaftLogException ForAnother() => new(this, Message);
+    internal RaftLogException Copy() => new(this, Message);
 
     /// <summary>Copies the exception and appends a sentence to its message.</summary>
-    internal RaftLogException And(string sentence) => new(this, $"{Message} {sentence}");
+    internal RaftLogException WithDetail(string sentence) => new(this, $"{Message} {sentence}");
 
-    private static string Describe(string what, Problem problem, TimeSpan elapsed)
+    private static string Describe(string operation, Problem problem, TimeSpan elapsed)
     {
         var where = problem.Where is null ? "" : $" at {problem.Where}";
         var duration = elapsed < TimeSpan.FromMilliseconds(10) ? "" : FormattableString.Invariant($" after {elapsed.TotalSeconds:0.0#} s");
-        return $"{what} failed{where}{duration}: {problem.Sentence} ({problem.Code.ProtocolName()}) {problem.Remedy ?? ErrorRemedies.For(problem.Code)}";
+        return $"{operation} failed{where}{duration}: {problem.Description} ({problem.Code.ProtocolName()}) {problem.Remedy ?? ErrorRemedies.For(problem.Code)}";
     }
 }

@@ -1,39 +1,39 @@
 namespace RaftLog.Client;
 
 /// <summary>The retry deadline and exponential backoff of one call. Create it when the call starts. Not thread-safe.</summary>
-/// <param name="what">The operation, worded to precede "failed", such as <c>Creating topic orders</c>.</param>
+/// <param name="operation">The operation, worded to precede "failed", such as <c>Creating topic orders</c>.</param>
 /// <param name="limit">The time until the deadline.</param>
 /// <param name="options">The clock and the backoff settings.</param>
-internal sealed class RetryDeadline(string what, TimeSpan limit, RaftLogClientOptions options)
+internal sealed class RetryDeadline(string operation, TimeSpan limit, RaftLogClientOptions options)
 {
     /// <summary>A timer can fire almost this early, so a shorter remainder counts as expired.</summary>
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan TimeoutMin = TimeSpan.FromMilliseconds(5);
 
     private readonly long _start = options.TimeProvider.GetTimestamp();
-    private readonly Backoff _pauses = new(options.RetryBackoff, options.RetryBackoffMax);
+    private readonly Backoff _backoff = new(options.RetryBackoff, options.RetryBackoffMax);
 
     internal TimeSpan Elapsed => options.TimeProvider.GetElapsedTime(_start);
 
     /// <summary>False when there is no time for another request.</summary>
-    internal bool HasTime => limit - Elapsed > Shortest;
+    internal bool HasTime => limit - Elapsed > TimeoutMin;
 
     /// <summary>Caps a request timeout at the remaining time.</summary>
     internal TimeSpan Limit(TimeSpan timeout)
     {
         var left = limit - Elapsed;
         if (left > timeout) return timeout;
-        return left > Shortest ? left : Shortest;
+        return left > TimeoutMin ? left : TimeoutMin;
     }
 
     /// <summary>Creates the exception for the final failed attempt.</summary>
-    internal RaftLogException Failure(Problem problem) => new(what, problem, Elapsed);
+    internal RaftLogException Failure(Problem problem) => new(operation, problem, Elapsed);
 
     /// <summary>Waits before the next attempt.</summary>
     /// <exception cref="RaftLogException">The deadline allows no further attempt, or the error is permanent.</exception>
-    internal async Task PauseAsync(Problem problem, CancellationToken ct)
+    internal async Task BackOffAsync(Problem problem, CancellationToken ct)
     {
-        var pause = _pauses.Next();
-        if (problem.Remedy is not null || Elapsed + pause > limit) throw Failure(problem);
-        await Task.Delay(pause, options.TimeProvider, ct).ConfigureAwait(false);
+        var backoff = _backoff.Next();
+        if (problem.Remedy is not null || Elapsed + backoff > limit) throw Failure(problem);
+        await Task.Delay(backoff, options.TimeProvider, ct).ConfigureAwait(false);
     }
 }

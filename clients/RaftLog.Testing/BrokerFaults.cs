@@ -90,7 +90,7 @@ public sealed class BrokerFaults
     public Task FillDiskAsync()
     {
         Disk.IsFull = true;
-        return _broker.LookAtDiskAsync();
+        return _broker.CheckDiskAsync();
     }
 
     /// <summary>
@@ -100,7 +100,7 @@ public sealed class BrokerFaults
     public Task HealAsync()
     {
         Heal();
-        return _broker.LookAtDiskAsync();
+        return _broker.CheckDiskAsync();
     }
 
     internal void Heal()

@@ -15,7 +15,7 @@ namespace RaftLog.Testing;
 internal sealed class HostedBroker : IAsyncDisposable
 {
     /// <summary>The placeholder data directory of an in-memory broker.</summary>
-    private const string NoFolder = "/in-memory";
+    private const string InMemoryPath = "/in-memory";
 
     /// <summary>An in-memory disk does not block, so few threads are enough.</summary>
     private const int DiskThreads = 2;
@@ -29,38 +29,38 @@ internal sealed class HostedBroker : IAsyncDisposable
     private static readonly SessionOptions Sessions = new()
     {
         Timeout = TimeSpan.FromSeconds(3),
-        BeatInterval = TimeSpan.FromMilliseconds(200),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(200),
         RetryInterval = TimeSpan.FromMilliseconds(10),
-        DuplicatePatience = TimeSpan.FromSeconds(6),
+        DuplicateRegistrationTimeout = TimeSpan.FromSeconds(6),
     };
 
     /// <summary>In-flight requests complete immediately, so this timeout matters only for clients that do not read their responses.</summary>
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>A generous limit: leaders are normally elected within milliseconds.</summary>
     private static readonly TimeSpan LeadersTimeout = TimeSpan.FromSeconds(5);
 
     private readonly BrokerOptions _options;
     private readonly ILoggerFactory? _loggers;
-    private readonly ClusterNodeSettings? _place;
+    private readonly ClusterNodeSettings? _node;
     private readonly SessionOptions _sessions;
     private MemoryDisk? _memory;
     private BrokerServer? _server;
-    private HeldPort? _port;
+    private ReservedPort? _port;
     private int _boots;
     private bool _isDisposed;
 
     /// <param name="options">The options, which are copied.</param>
-    /// <param name="place">The cluster settings; null for a standalone broker.</param>
-    internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? place = null)
+    /// <param name="node">The cluster settings; null for a standalone broker.</param>
+    internal HostedBroker(EmbeddedBrokerOptions options, ClusterNodeSettings? node = null)
     {
-        _place = place;
-        _sessions = options.SessionTimeout is { } timeout ? Sessions with { Timeout = timeout, DuplicatePatience = timeout * 2 } : Sessions;
+        _node = node;
+        _sessions = options.SessionTimeout is { } timeout ? Sessions with { Timeout = timeout, DuplicateRegistrationTimeout = timeout * 2 } : Sessions;
         _loggers = options.LoggerFactory;
         _memory = options.DataDirectory is null ? new MemoryDisk(canLosePower: true) : null;
         _options = new BrokerOptions
         {
-            Node = { DataDir = options.DataDirectory ?? NoFolder },
+            Node = { DataDir = options.DataDirectory ?? InMemoryPath },
             Listeners = [ListenerOf(options.Tls)],
             Admin = { Address = "127.0.0.1", Port = 0 },
             AutoCreateTopics = options.AutoCreateTopics,
@@ -68,11 +68,11 @@ internal sealed class HostedBroker : IAsyncDisposable
             Groups = new(options.Groups, StringComparer.Ordinal),
             Transactions = new(options.Transactions, StringComparer.Ordinal),
         };
-        if (place is not null) Join(place, options.DataDirectory);
+        if (node is not null) Join(node, options.DataDirectory);
         SecuritySetup.Configure(options, _options);
         options.Alter?.Invoke(_options);
         Faults = new BrokerFaults(this);
-        Time = place?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);
+        Time = node?.Time ?? new BrokerTime(() => _server?.CatchUpWithCalendarAsync() ?? Task.CompletedTask);
     }
 
     /// <summary>Valid after the first start.</summary>
@@ -91,7 +91,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal void CutConnections() => _server?.CutConnections();
 
     /// <summary>Makes the broker check its free disk space now.</summary>
-    internal Task LookAtDiskAsync() => _server?.Node.Host.RunMaintenanceAsync() ?? Task.CompletedTask;
+    internal Task CheckDiskAsync() => _server?.Node.Host.RunMaintenanceAsync() ?? Task.CompletedTask;
 
     /// <exception cref="BrokerStartException">The broker failed to start.</exception>
     /// <exception cref="ObjectDisposedException">The broker was disposed.</exception>
@@ -99,7 +99,7 @@ internal sealed class HostedBroker : IAsyncDisposable
     {
         ObjectDisposedException.ThrowIf(_isDisposed, typeof(EmbeddedBroker));
         if (_server is not null) throw new InvalidOperationException("The broker is already running.");
-        _port?.BrokerStarts();
+        _port?.OnBrokerStarting();
         (Faults.Requests.IsSilent, Faults.Disk.IsOff) = (false, false);
         _server = await BrokerServer.StartAsync(_options, Dependencies(), cancellationToken).ConfigureAwait(false);
         ServedApis = _server.ServedApis;
@@ -112,8 +112,8 @@ internal sealed class HostedBroker : IAsyncDisposable
     internal async Task StopAsync()
     {
         if (_server is not { } server) return;
-        await server.StopAsync(Drain).ConfigureAwait(false);
-        IsDown();
+        await server.StopAsync(DrainTimeout).ConfigureAwait(false);
+        MarkStopped();
     }
 
     /// <summary>Simulates a power loss, which discards data that was not fsynced. With real files, simulates only a process kill.</summary>
@@ -127,7 +127,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         if (_memory is { } memory) (_memory, _boots) = (memory.CutPower(), _boots + 1);
         Faults.Disk.IsOff = true;
         await server.CrashAsync().ConfigureAwait(false);
-        IsDown();
+        MarkStopped();
     }
 
     /// <summary>Creates the missing topics and waits until they are usable.</summary>
@@ -139,9 +139,9 @@ internal sealed class HostedBroker : IAsyncDisposable
         ImmutableArray<NewTopic> missing = [.. topics.Where(t => !before.TryGetTopic(t.Name, out _)).Select(t => t with { Id = metadata.NewTopicId() })];
         if (missing.IsEmpty) return;
         var results = await metadata.DecideAsync(machine => machine.DecideCreateTopics(missing, validateOnly: false), cancellationToken).ConfigureAwait(false);
-        if (results.FirstOrDefault(static r => r.Error != ErrorCode.None) is { } refused)
-            throw new ArgumentException($"Topic '{refused.Name}' cannot be created: {refused.Message ?? refused.Error.DefaultMessage()}", nameof(topics));
-        await metadata.LedAsync(before, missing.Select(static t => t.Name), LeadersTimeout).ConfigureAwait(false);
+        if (results.FirstOrDefault(static r => r.Error != ErrorCode.None) is { } rejected)
+            throw new ArgumentException($"Topic '{rejected.Name}' cannot be created: {rejected.Message ?? rejected.Error.DefaultMessage()}", nameof(topics));
+        await metadata.WaitForLeadersAsync(before, missing.Select(static t => t.Name), LeadersTimeout).ConfigureAwait(false);
     }
 
     public async ValueTask DisposeAsync()
@@ -158,26 +158,26 @@ internal sealed class HostedBroker : IAsyncDisposable
     /// <summary>
     /// Configures cluster membership. The seed addresses are placeholders, because brokers communicate through <see cref="MemoryPeers"/>.
     /// </summary>
-    private void Join(ClusterNodeSettings place, string? dataDirectory)
+    private void Join(ClusterNodeSettings node, string? dataDirectory)
     {
-        var replicas = Math.Min(place.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);
-        _options.Node.Id = place.NodeId;
-        if (dataDirectory is not null) _options.Node.DataDir = Path.Combine(dataDirectory, $"node-{place.NodeId}");
+        var replicas = Math.Min(node.Nodes, ReplicasMax).ToString(CultureInfo.InvariantCulture);
+        _options.Node.Id = node.NodeId;
+        if (dataDirectory is not null) _options.Node.DataDir = Path.Combine(dataDirectory, $"node-{node.NodeId}");
         _options.TopicDefaults.TryAdd(BrokerConfigs.DefaultReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.OffsetsTopicReplicationFactor, replicas);
         _options.Groups.TryAdd(BrokerConfigs.GroupInitialRebalanceDelayMs, "0");
         _options.Transactions.TryAdd(BrokerConfigs.TransactionStateLogReplicationFactor, replicas);
-        if (place.Nodes == 1) return;
+        if (node.Nodes == 1) return;
         (_options.Cluster.Heartbeat, _options.Cluster.ElectionTimeout) = (Heartbeat, ElectionTimeout);
         _options.Cluster.PreferredLeaderDelay = TimeSpan.Zero;
-        _options.Cluster.Listener.Port = place.NodeId;
-        _options.Cluster.Seeds = [.. Enumerable.Range(1, place.Nodes).Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" })];
+        _options.Cluster.Listener.Port = node.NodeId;
+        _options.Cluster.Seeds = [.. Enumerable.Range(1, node.Nodes).Select(static id => new SeedOptions { Id = id, Address = $"127.0.0.1:{id}" })];
     }
 
-    private void IsDown()
+    private void MarkStopped()
     {
         _server = null;
-        _port = new HeldPort(_options.Listeners[0].Port);
+        _port = new ReservedPort(_options.Listeners[0].Port);
     }
 
     private static ListenerOptions ListenerOf(ListenerTlsOptions? tls)
@@ -195,7 +195,7 @@ internal sealed class HostedBroker : IAsyncDisposable
         RequestFaults = Faults.Requests,
         BootId = _memory is null ? null : string.Create(CultureInfo.InvariantCulture, $"boot-{_boots}"),
         DiskThreads = _memory is null ? null : DiskThreads,
-        OpenPeerNetwork = _place is { } place ? self => place.Network.Open(self) : null,
-        Sessions = _place is null ? null : _sessions,
+        OpenPeerNetwork = _node is { } node ? self => node.Network.Open(self) : null,
+        Sessions = _node is null ? null : _sessions,
     };
 }

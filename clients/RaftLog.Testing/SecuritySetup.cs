@@ -63,7 +63,7 @@ internal sealed class SecuritySetup
         var users = await metadata.DecideAsync(machine => machine.DecideAlterScramCredentials(_credentials), cancellationToken).ConfigureAwait(false);
         if (users.FirstOrDefault(static r => r.Error != ErrorCode.None) is { } user)
             throw new ArgumentException($"User '{user.User}' cannot be created: {user.Message ?? user.Error.DefaultMessage()}");
-        var acls = await metadata.DecideAsync(machine => machine.DecideCreateRules(_acls), cancellationToken).ConfigureAwait(false);
+        var acls = await metadata.DecideAsync(machine => machine.DecideCreateAcls(_acls), cancellationToken).ConfigureAwait(false);
         for (var i = 0; i < acls.Length; i++)
         {
             if (acls[i].Error != ErrorCode.None)
@@ -72,7 +72,7 @@ internal sealed class SecuritySetup
     }
 
     /// <summary>Returns true if the metadata has all users and ACLs. Salts distinguish new passwords from those in a reused data directory.</summary>
-    internal bool IsIn(MetadataImage image) => _acls.All(image.AccessRules.Contains) && _credentials.All(c =>
+    internal bool IsIn(MetadataImage image) => _acls.All(image.Acls.Contains) && _credentials.All(c =>
         image.Users.GetValueOrDefault(c.User)?.Find(c.Mechanism) is { } stored && stored.Salt.SequenceEqual(c.Credential!.Salt)); // none is a deletion
 
     private static bool HasAuthorizer(EmbeddedBrokerOptions options) => options.Acls.Count > 0 || options.SuperUsers.Count > 0;

@@ -14,7 +14,7 @@ namespace RaftLog.Testing;
 public sealed class TestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan CreationMax = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly MemoryPeers _network = new();
     private readonly EmbeddedBroker[] _brokers;
@@ -90,7 +90,7 @@ public sealed class TestCluster : IAsyncDisposable
 
             // Delay the check, because a producer may be about to auto-create the topic.
             if (Stopwatch.GetElapsedTime(since) > CreationMax) CheckExists(topic, partition);
-            await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -135,7 +135,7 @@ public sealed class TestCluster : IAsyncDisposable
         if (security.IsEmpty) return;
         await OnControllerAsync(c => security.WriteAsync(c.Server!.Member.Metadata, cancellationToken), cancellationToken).ConfigureAwait(false);
         while (!Array.TrueForAll(_brokers, b => security.IsIn(b.Server!.Member.Metadata.Image)))
-            await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Changes the metadata. The controller may move, so this retries until the change is applied or rejected.</summary>
@@ -157,7 +157,7 @@ public sealed class TestCluster : IAsyncDisposable
                 // Retry on the next controller.
             }
 
-            await Task.Delay(LookInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 

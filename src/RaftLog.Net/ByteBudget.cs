@@ -9,10 +9,10 @@ namespace RaftLog.Net;
 public sealed class ByteBudget(long bytesMax)
 {
     private readonly Lock _lock = new();
-    private readonly Queue<Waiter> _growing = new();
-    private readonly Queue<Waiter> _resting = new();
+    private readonly Queue<Waiter> _acquireWaiters = new();
+    private readonly Queue<Waiter> _zeroByteWaiters = new();
     private long _held;
-    private object? _exceeder;
+    private object? _overBudgetHolder;
 
     /// <summary>Bytes held at the moment.</summary>
     public long HeldBytes => Interlocked.Read(ref _held);
@@ -43,7 +43,7 @@ public sealed class ByteBudget(long bytesMax)
         {
             if (TryTakeLocked(holder, bytes)) return Task.CompletedTask;
             waiter = new Waiter(holder, bytes);
-            (bytes == 0 ? _resting : _growing).Enqueue(waiter);
+            (bytes == 0 ? _zeroByteWaiters : _acquireWaiters).Enqueue(waiter);
         }
 
         waiter.CancelWith(cancellation);
@@ -56,9 +56,9 @@ public sealed class ByteBudget(long bytesMax)
         lock (_lock)
         {
             _held -= bytes;
-            if (ReferenceEquals(_exceeder, holder)) _exceeder = null;
-            Admit(_growing);
-            Admit(_resting);
+            if (ReferenceEquals(_overBudgetHolder, holder)) _overBudgetHolder = null;
+            Admit(_acquireWaiters);
+            Admit(_zeroByteWaiters);
         }
     }
 
@@ -71,7 +71,7 @@ public sealed class ByteBudget(long bytesMax)
             waiters.Dequeue();
             if (isCancelled || next.TryAdmit()) continue;
             _held -= next.Bytes;
-            if (ReferenceEquals(_exceeder, next.Holder)) _exceeder = null;
+            if (ReferenceEquals(_overBudgetHolder, next.Holder)) _overBudgetHolder = null;
         }
     }
 
@@ -80,8 +80,8 @@ public sealed class ByteBudget(long bytesMax)
         if (bytes == 0) return _held <= bytesMax;
         if (_held + bytes > bytesMax)
         {
-            if (_exceeder is not null && !ReferenceEquals(_exceeder, holder)) return false;
-            _exceeder = holder;
+            if (_overBudgetHolder is not null && !ReferenceEquals(_overBudgetHolder, holder)) return false;
+            _overBudgetHolder = holder;
         }
 
         _held += bytes;

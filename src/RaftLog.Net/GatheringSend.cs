@@ -96,7 +96,7 @@ internal sealed class GatheringSend(int callBytesMax) : SegmentSender(callBytesM
     /// <summary>Returns the blocks and drops the parts, so that an idle connection holds no memory. Must not be called during a send.</summary>
     internal void Clear()
     {
-        ForgetSegments();
+        ClearSegments();
         foreach (var block in _blocks) block.Dispose();
         _blocks.Clear();
         _parts.Clear();

@@ -38,7 +38,7 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
     public bool IsLocalhost => _addresses.Length > 1;
 
     /// <summary>The localhost address that was skipped because another process uses the port; null if none.</summary>
-    public IPEndPoint? TakenByOthers { get; private set; }
+    public IPEndPoint? AddressInUse { get; private set; }
 
     /// <summary>The number of open sockets; 0 before <see cref="Open"/> and after <c>Take</c>.</summary>
     internal int OpenCount => _sockets.Count;
@@ -88,20 +88,20 @@ public sealed class ListenEndPoint : IPEndPoint, IDisposable
         var port = Port;
         for (var i = 0; i < _addresses.Length; i++)
         {
-            var isLastChance = i == _addresses.Length - 1 && _sockets.Count == 0;
+            var isLastAttempt = i == _addresses.Length - 1 && _sockets.Count == 0;
             try
             {
                 var socket = Listen(new IPEndPoint(_addresses[i], port));
                 _sockets.Add(socket);
                 port = ((IPEndPoint)socket.LocalEndPoint!).Port; // bound
             }
-            catch (ListenException e) when (!isLastChance && IsMissing(e.Error))
+            catch (ListenException e) when (!isLastAttempt && IsMissing(e.Error))
             {
                 // The machine has no such loopback address, so no client can use it.
             }
             catch (ListenException e) when (Port != 0 && _sockets.Count > 0 && e.Error == SocketError.AddressAlreadyInUse)
             {
-                TakenByOthers = e.Address;
+                AddressInUse = e.Address;
             }
         }
     }

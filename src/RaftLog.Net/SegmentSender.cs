@@ -68,7 +68,7 @@ public class SegmentSender(int callBytesMax) : SocketAsyncEventArgs(true), IValu
     }
 
     /// <summary>Drops the references to the last segments sent. Must not be called during a send.</summary>
-    protected void ForgetSegments()
+    protected void ClearSegments()
     {
         _call.Clear();
         if (BufferList is null) SetBuffer(null, 0, 0);

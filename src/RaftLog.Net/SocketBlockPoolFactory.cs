@@ -20,13 +20,13 @@ public sealed class SocketBlockPoolFactory : IMemoryPoolFactory<byte>, IDisposab
     public SocketBlockPoolFactory(SocketBlockPool pool) => _pool = pool;
 
     /// <inheritdoc/>
-    public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Share(_pool);
+    public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new NonOwningPool(_pool);
 
     /// <summary>Drops the idle blocks. Rented blocks are dropped when they are returned.</summary>
     public void Dispose() => _pool.Dispose();
 
     /// <summary>A non-owning view of the pool, which one server component can dispose without affecting the others.</summary>
-    private sealed class Share(SocketBlockPool pool) : MemoryPool<byte>
+    private sealed class NonOwningPool(SocketBlockPool pool) : MemoryPool<byte>
     {
         public override int MaxBufferSize => pool.MaxBufferSize;
 

@@ -32,8 +32,8 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         // Both listeners accept from the same socket.
         Socket Shared(EndPoint address) => socket ??= SocketTransportOptions.CreateDefaultBoundListenSocket(address);
         var eager = await Factory(Shared, waits: false).BindAsync(endpoint, cancellationToken);
-        var patient = await Factory(Shared, waits: true).BindAsync(endpoint, cancellationToken);
-        return new Listener(eager, patient, slots);
+        var lazy = await Factory(Shared, waits: true).BindAsync(endpoint, cancellationToken);
+        return new Listener(eager, lazy, slots);
     }
 
     private SocketTransportFactory Factory(Func<EndPoint, Socket> bind, bool waits)
@@ -44,7 +44,7 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         return new SocketTransportFactory(Options.Create(own), loggers);
     }
 
-    private sealed class Listener(IConnectionListener eager, IConnectionListener patient, ConnectionSlots? slots) : IConnectionListener
+    private sealed class Listener(IConnectionListener eager, IConnectionListener lazy, ConnectionSlots? slots) : IConnectionListener
     {
         private int _eagerCount;
 
@@ -53,7 +53,7 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
         {
             var isEager = Volatile.Read(ref _eagerCount) < EagerMax;
-            var connection = await (isEager ? eager : patient).AcceptAsync(cancellationToken);
+            var connection = await (isEager ? eager : lazy).AcceptAsync(cancellationToken);
             if (connection is null) return null;
             slots?.Take(connection);
             if (!isEager) return connection;
@@ -65,13 +65,13 @@ public sealed class SocketListenerFactory(IOptionsFactory<SocketTransportOptions
         public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
         {
             await eager.UnbindAsync(cancellationToken);
-            await patient.UnbindAsync(cancellationToken);
+            await lazy.UnbindAsync(cancellationToken);
         }
 
         public async ValueTask DisposeAsync()
         {
             await eager.DisposeAsync();
-            await patient.DisposeAsync();
+            await lazy.DisposeAsync();
         }
     }
 }

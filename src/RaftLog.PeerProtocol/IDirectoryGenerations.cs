@@ -7,17 +7,17 @@ namespace RaftLog.PeerProtocol;
 public interface IDirectoryGenerations
 {
     /// <summary>The generation of this broker's directory. 0 means none, and peers then skip the rollback check.</summary>
-    long Own { get; }
+    long LocalGeneration { get; }
 
     /// <summary>Returns the highest generation seen from the peer's earlier incarnations; 0 if none.</summary>
     long HighestBefore(PeerIdentity peer);
 
     /// <summary>Records the generation of a peer's directory. Completes when the record is durable.</summary>
-    Task RememberAsync(PeerIdentity peer, long age);
+    Task RecordPeerGenerationAsync(PeerIdentity peer, long age);
 
     /// <summary>
     /// Handles a peer's report that this broker's directory was rolled back. Completes when the generation exceeds <c>remembered</c> and this broker
     /// can no longer cast an unsafe vote. Until then, the peer gets no Raft messages. May be called repeatedly with the same generation.
     /// </summary>
-    Task PassAsync(PeerIdentity peer, long remembered);
+    Task AdvancePastAsync(PeerIdentity peer, long remembered);
 }

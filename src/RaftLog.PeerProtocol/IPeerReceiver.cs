@@ -16,7 +16,7 @@ public interface IPeerReceiver
     void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
-    void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie);
+    void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie);
 
     /// <summary>Messages to a broker were dropped, or its connection broke.</summary>
     void PeerUnreachable(NodeId peer);

@@ -21,5 +21,5 @@ public interface IPeerTransport
     void SendHeartbeat(NodeId to, SleepDigest digest);
 
     /// <summary>Sends one step of the quiescence protocol.</summary>
-    void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie);
+    void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie);
 }

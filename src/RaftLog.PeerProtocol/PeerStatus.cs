@@ -47,5 +47,5 @@ public sealed record PeerStatus(NodeId Node, PeerAddress Address)
     public string? LastFailure { get; init; }
 
     /// <summary><see cref="LastFailure"/> was a <see cref="PeerCertificateException"/>.</summary>
-    public bool IsCertificateRefused { get; init; }
+    public bool IsCertificateRejected { get; init; }
 }

@@ -18,7 +18,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     private readonly CatchUpReader _reader = new();
     private readonly PeerAcceptor _acceptor;
     private readonly Lock _gate = new();
-    private readonly PeerCounters _strangers = new();
+    private readonly PeerCounters _unknownPeerCounters = new();
     private readonly HashSet<Task> _stopping = [];
     private Dictionary<int, PeerLink> _links = [];
     private ITimer? _timer;
@@ -36,7 +36,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         ArgumentNullException.ThrowIfNull(calls);
         options.Validate();
         _context = new TransportContext(options, _blocks, receiver, calls);
-        _acceptor = new PeerAcceptor(_context, Heard, CountersOf);
+        _acceptor = new PeerAcceptor(_context, OnPeerConnected, CountersOf);
     }
 
     /// <summary>
@@ -115,7 +115,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// Completes when each currently known peer has completed a handshake or failed a connection attempt. By then, every reachable peer that can
     /// detect a rollback of this broker's data directory has reported it.
     /// </summary>
-    public Task HeardAsync() => Task.WhenAll(Links.Values.Select(static link => link.Urgent.Tried));
+    public Task WaitForFirstAttemptsAsync() => Task.WhenAll(Links.Values.Select(static link => link.Urgent.FirstAttempt));
 
     /// <summary>Returns the connection status of each peer, ordered by node id.</summary>
     public IReadOnlyList<PeerStatus> ListPeers() => [.. Links.Values.OrderBy(static link => link.Node.Value).Select(static link => link.Status())];
@@ -125,7 +125,7 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     {
         Invariant.Check(message.From == _context.Options.SelfId);
         if (Links.TryGetValue(message.To.Value, out var link)) link.Send(group, message, entries);
-        else Interlocked.Increment(ref _strangers.Dropped);
+        else Interlocked.Increment(ref _unknownPeerCounters.Dropped);
     }
 
     /// <inheritdoc/>
@@ -135,9 +135,9 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
+    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
     {
-        if (Links.TryGetValue(to.Value, out var link)) link.SendSleep(step, tie);
+        if (Links.TryGetValue(to.Value, out var link)) link.SendQuiesce(step, tie);
     }
 
     /// <inheritdoc/>
@@ -203,12 +203,12 @@ public sealed class PeerTransport : IPeerTransport, IPeerCalls, IAsyncDisposable
         _acceptor.Tick();
     }
 
-    private void Heard(PeerIdentity peer)
+    private void OnPeerConnected(PeerIdentity peer)
     {
         if (!Links.TryGetValue(peer.Node.Value, out var link)) return;
-        link.Urgent.Heard(peer);
-        link.Bulk.Heard(peer);
+        link.Urgent.OnPeerConnected(peer);
+        link.Bulk.OnPeerConnected(peer);
     }
 
-    private PeerCounters CountersOf(NodeId peer) => Links.TryGetValue(peer.Value, out var link) ? link.Counters : _strangers;
+    private PeerCounters CountersOf(NodeId peer) => Links.TryGetValue(peer.Value, out var link) ? link.Counters : _unknownPeerCounters;
 }

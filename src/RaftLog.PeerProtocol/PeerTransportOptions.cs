@@ -35,7 +35,7 @@ public sealed record PeerTransportOptions
     public bool IsTlsRequired { get; init; } = true;
 
     /// <summary>Detects rolled-back data directories. Null disables the detection, for example when nothing is persisted.</summary>
-    public IDirectoryGenerations? Ages { get; init; }
+    public IDirectoryGenerations? Generations { get; init; }
 
     /// <summary>The versions offered. Narrower than <see cref="PeerVersionRange.Supported"/> only to hold an upgrade back.</summary>
     public PeerVersionRange Versions { get; init; } = PeerVersionRange.Supported;
@@ -98,7 +98,7 @@ public sealed record PeerTransportOptions
     public required PayloadPool Payloads { get; init; }
 
     /// <summary><see cref="SilenceMax"/> in ping intervals.</summary>
-    internal int SilentTicksMax => Math.Max(1, (int)(SilenceMax / PingInterval));
+    internal int IdleTicksMax => Math.Max(1, (int)(SilenceMax / PingInterval));
 
     /// <summary>Checks that the options are in range and consistent.</summary>
     /// <exception cref="ArgumentException">A value is out of range.</exception>

@@ -47,7 +47,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
     {
         var bytes = Math.Max(BlockBytesMin, (length + Granularity - 1) & -Granularity);
         var payload = FindFree(bytes) ?? AddSlab(bytes);
-        Unlist(payload);
+        RemoveFromFreeList(payload);
         if (payload.Block.Bytes - bytes >= BlockBytesMin) Split(payload, bytes);
         return payload;
     }
@@ -58,19 +58,19 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         Invariant.Check(!payload.Block.IsFree);
         if (payload.Block.Above is { Block.IsFree: true } above)
         {
-            Unlist(above);
+            RemoveFromFreeList(above);
             Merge(payload, above);
         }
 
         if (payload.Block.Below is { Block.IsFree: true } below)
         {
-            Unlist(below);
+            RemoveFromFreeList(below);
             Merge(below, payload);
             payload = below;
         }
 
-        if (IsWholeSlab(payload) && _freeSlabBytes + payload.Block.Bytes > freeSlabBytesMax) LetGo(payload);
-        else Enlist(payload);
+        if (IsWholeSlab(payload) && _freeSlabBytes + payload.Block.Bytes > freeSlabBytesMax) ReleaseSlab(payload);
+        else AddToFreeList(payload);
     }
 
     /// <summary>Drops free slabs until at most <paramref name="keptBytes"/> of them remain.</summary>
@@ -83,8 +83,8 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
                 var next = payload.Block.NextFree;
                 if (IsWholeSlab(payload))
                 {
-                    Unlist(payload);
-                    LetGo(payload);
+                    RemoveFromFreeList(payload);
+                    ReleaseSlab(payload);
                 }
 
                 payload = next;
@@ -138,14 +138,14 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
             Bytes = slabBytes,
             IsPooled = true,
         };
-        Enlist(payload);
+        AddToFreeList(payload);
         return payload;
     }
 
-    private void LetGo(Payload payload)
+    private void ReleaseSlab(Payload payload)
     {
         AllocatedBytes -= payload.Block.Bytes;
-        Spare(payload);
+        RecycleObject(payload);
     }
 
     /// <summary>Cuts a block after <paramref name="bytes"/>; the rest becomes a free block.</summary>
@@ -165,7 +165,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         if (block.Above is { } above) above.Block.Below = rest;
         block.Above = rest;
         block.Bytes = bytes;
-        Enlist(rest);
+        AddToFreeList(rest);
     }
 
     /// <summary>Merges a block into the preceding block. Neither may be on a free list.</summary>
@@ -174,10 +174,10 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         payload.Block.Bytes += above.Block.Bytes;
         payload.Block.Above = above.Block.Above;
         if (above.Block.Above is { } next) next.Block.Below = payload;
-        Spare(above);
+        RecycleObject(above);
     }
 
-    private void Enlist(Payload payload)
+    private void AddToFreeList(Payload payload)
     {
         ref var block = ref payload.Block;
         var list = ListOf(block.Bytes);
@@ -191,7 +191,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         if (IsWholeSlab(payload)) _freeSlabBytes += block.Bytes;
     }
 
-    private void Unlist(Payload payload)
+    private void RemoveFromFreeList(Payload payload)
     {
         ref var block = ref payload.Block;
         var list = ListOf(block.Bytes);
@@ -212,7 +212,7 @@ internal sealed class PayloadSlabs(PayloadPool pool, long freeSlabBytesMax)
         return payload;
     }
 
-    private void Spare(Payload payload)
+    private void RecycleObject(Payload payload)
     {
         payload.Block = new PayloadBlock { Slab = [], NextFree = _spare };
         _spare = payload;

@@ -54,9 +54,9 @@ public sealed class Dormancy
         _now++;
         foreach (var peer in _peers.Values)
         {
-            if (!peer.IsAlive || _now - peer.HeardAt < _options.LapseTicks) continue;
+            if (!peer.IsAlive || _now - peer.LastHeartbeatAt < _options.LapseTicks) continue;
             peer.IsAlive = false;
-            WakeTiedTo(peer, SleepWakeCause.LeaderLost);
+            WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
         }
     }
 
@@ -67,7 +67,7 @@ public sealed class Dormancy
     {
         if (!_peers.TryGetValue(broker.Value, out var peer) || !peer.IsAlive) return;
         peer.IsAlive = false;
-        WakeTiedTo(peer, SleepWakeCause.LeaderLost);
+        WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
     }
 
     /// <summary>Registers a quiesced follower. The leader's broker must be alive with the given incarnation.</summary>
@@ -132,8 +132,8 @@ public sealed class Dormancy
         var hasReturned = !peer.IsAlive || isNew;
 
         // A restarted broker has lost all its leaderships, regardless of its digest.
-        if (isNew && peer.TiedTo.Count > 0) WakeTiedTo(peer, SleepWakeCause.LeaderLost);
-        (peer.HeardAt, peer.Incarnation, peer.IsAlive) = (_now, incarnation, true);
+        if (isNew && peer.TiedTo.Count > 0) WakeFollowersOf(peer, SleepWakeCause.LeaderLost);
+        (peer.LastHeartbeatAt, peer.Incarnation, peer.IsAlive) = (_now, incarnation, true);
         if (hasReturned) ProbeLedTowards(peer);
         if (digest == peer.Expected)
         {
@@ -143,7 +143,7 @@ public sealed class Dormancy
         {
             // One side has woken or never quiesced. Quiescing takes a round trip, so the first few mismatches are ignored.
             peer.Mismatches = 0;
-            WakeTiedTo(peer, SleepWakeCause.DigestDiffers);
+            WakeFollowersOf(peer, SleepWakeCause.DigestDiffers);
         }
     }
 
@@ -181,7 +181,7 @@ public sealed class Dormancy
         return _peers[node.Value] = new Peer();
     }
 
-    private void WakeTiedTo(Peer peer, SleepWakeCause cause)
+    private void WakeFollowersOf(Peer peer, SleepWakeCause cause)
     {
         RaftGroupId[] groups = [.. peer.TiedTo];
         foreach (var group in groups)
@@ -216,7 +216,7 @@ public sealed class Dormancy
 
         public bool IsAlive { get; set; }
 
-        public long HeardAt { get; set; }
+        public long LastHeartbeatAt { get; set; }
 
         public int Mismatches { get; set; }
     }

@@ -16,7 +16,7 @@ internal sealed class ElectionRules(ReplicaState state)
     /// </summary>
     public bool MayCampaign =>
         state.Role != RaftRole.Leader && !state.IsWitness && state.Willingness != Willingness.Unwilling
-        && state.Installing is null && state.MayStand && state.Membership.MayStand(state.Self);
+        && state.Installing is null && state.IsEligibleCandidate && state.Membership.IsEligibleCandidate(state.Self);
 
     private bool HasFloor => state.ElectionFloor is not null;
 
@@ -72,8 +72,8 @@ internal sealed class ElectionRules(ReplicaState state)
     public void OnPreVoteRequest(in RaftMessage message)
     {
         // A higher term in the request is not adopted: a pre-vote changes nothing (thesis §9.6).
-        var granted = message.CampaignTerm > state.Term && !state.IsLoyal && MayLead(message);
-        Answer(message, RaftMessageKind.PreVoteResponse, granted);
+        var granted = message.CampaignTerm > state.Term && !state.IsInLeaderLease && MayLead(message);
+        Respond(message, RaftMessageKind.PreVoteResponse, granted);
     }
 
     public void OnVoteRequest(in RaftMessage message)
@@ -84,7 +84,7 @@ internal sealed class ElectionRules(ReplicaState state)
         // Membership is not checked: this replica may not have seen the configuration that makes the candidate a voter (trap 15).
         var granted = message.Term == state.Term && free && MayLead(message);
         if (granted) state.GrantVote(candidate);
-        Answer(message, RaftMessageKind.VoteResponse, granted);
+        Respond(message, RaftMessageKind.VoteResponse, granted);
     }
 
     public void OnVote(in RaftMessage message, Member voter)
@@ -184,7 +184,7 @@ internal sealed class ElectionRules(ReplicaState state)
         request.LastTerm > state.Log.LastTerm
         || (request.LastTerm == state.Log.LastTerm && request.LastIndex >= state.Log.LastIndex);
 
-    private void Answer(in RaftMessage request, RaftMessageKind kind, bool granted) =>
+    private void Respond(in RaftMessage request, RaftMessageKind kind, bool granted) =>
         state.Send(state.Reply(request, kind) with
         {
             CampaignTerm = request.CampaignTerm,

@@ -10,10 +10,10 @@ internal sealed class FollowerRules(ReplicaState state)
 {
     private readonly WitnessGaps _gaps = new();
     private bool _ackDue;
-    private LogIndex _toldMatch;
-    private LogIndex _toldAckable;
-    private Member _toldLeader = new(NodeId.None, Guid.Empty);
-    private Term _toldTerm;
+    private LogIndex _reportedMatch;
+    private LogIndex _reportedAckable;
+    private Member _reportedLeader = new(NodeId.None, Guid.Empty);
+    private Term _reportedTerm;
     private Term _liftedTerm;
     private long _liftedSequence;
 
@@ -38,7 +38,7 @@ internal sealed class FollowerRules(ReplicaState state)
         state.AdvanceCommit(LogIndex.Min(message.CommitIndex, state.ValidatedIndex));
 
         // New entries are acknowledged once durable. Probes and requests without new entries are acknowledged immediately.
-        _ackDue |= appended ? message.Urgent : asked || HasNews;
+        _ackDue |= appended ? message.Urgent : asked || HasUnreportedProgress;
     }
 
     /// <summary>Handles the leader's notice that this replica has lost acknowledged entries, or has been refilled (trap 20).</summary>
@@ -46,13 +46,13 @@ internal sealed class FollowerRules(ReplicaState state)
     {
         if (state.IsSuspect && message.SuspectNonce == state.SuspectNonce)
         {
-            state.LiftSuspicion();
+            state.ClearSuspect();
             (_liftedTerm, _liftedSequence) = (message.Term, message.Sequence);
         }
         else if (message.Suspect && (message.Term != _liftedTerm || message.Sequence > _liftedSequence))
         {
             // Ignore delayed messages sent before the suspicion was lifted. If the replica is still suspect, the leader repeats the notice.
-            state.FallUnderSuspicion();
+            state.MarkSuspect();
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class FollowerRules(ReplicaState state)
     /// <summary>Schedules an acknowledgement because more of the log has become durable.</summary>
     public void OnAckable()
     {
-        if (state.Role == RaftRole.Follower && !state.Leader.Node.IsNone) _ackDue |= HasNews;
+        if (state.Role == RaftRole.Follower && !state.Leader.Node.IsNone) _ackDue |= HasUnreportedProgress;
     }
 
     /// <summary>
@@ -89,15 +89,15 @@ internal sealed class FollowerRules(ReplicaState state)
         _ackDue = false;
         if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone) return;
         state.Send(Acknowledged(state.To(state.Leader, RaftMessageKind.AppendEntriesResponse)) with { Sequence = state.LastSequence });
-        (_toldMatch, _toldAckable) = (state.ValidatedIndex, AckableMatch);
-        (_toldLeader, _toldTerm) = (state.Leader, state.Term);
+        (_reportedMatch, _reportedAckable) = (state.ValidatedIndex, AckableMatch);
+        (_reportedLeader, _reportedTerm) = (state.Leader, state.Term);
     }
 
     /// <summary>
     /// Sends the current term to a stale leader so that it steps down (thesis §4.2.3). The response carries nothing else: the receiver may lead the
     /// current term by the time it arrives, and must not mistake it for the response to a current request.
     /// </summary>
-    public void AnswerDeposedLeader(in RaftMessage message) =>
+    public void RespondToStaleLeader(in RaftMessage message) =>
         state.Send(state.Reply(message, RaftMessageKind.AppendEntriesResponse) with { Rejected = true });
 
     public RaftMessage Acknowledged(in RaftMessage response) => response with
@@ -120,8 +120,8 @@ internal sealed class FollowerRules(ReplicaState state)
     private LogIndex ReceivedIndex =>
         state.Log.PendingBytes > state.Options.MaxUncommittedBytes ? AckableMatch : state.ValidatedIndex;
 
-    private bool HasNews => _toldLeader != state.Leader || _toldTerm != state.Term
-        || _toldMatch != state.ValidatedIndex || _toldAckable != AckableMatch;
+    private bool HasUnreportedProgress => _reportedLeader != state.Leader || _reportedTerm != state.Term
+        || _reportedMatch != state.ValidatedIndex || _reportedAckable != AckableMatch;
 
     private bool IsPrefixShared(in RaftMessage message)
     {

@@ -25,7 +25,7 @@ internal sealed class LeaderClock(int horizonTicks)
     }
 
     /// <summary>Restarts the clock after a period without local ticks. Responses to earlier messages no longer count as recent.</summary>
-    public void StartAnew(long now)
+    public void Restart(long now)
     {
         _baseline = Sequence;
         StartedAt = now;

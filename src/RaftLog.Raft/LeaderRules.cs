@@ -41,10 +41,10 @@ internal sealed class LeaderRules
     /// <summary>
     /// True for one election timeout after becoming leader or waking. During this grace period, silent followers are not marked lost.
     /// </summary>
-    private bool MayAnswerYet => _state.Now - Clock.StartedAt < _state.Options.ElectionTimeoutTicks;
+    private bool IsInGracePeriod => _state.Now - Clock.StartedAt < _state.Options.ElectionTimeoutTicks;
 
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
-    public bool IsHandingOver { get; set; }
+    public bool IsTransferring { get; set; }
 
     /// <summary>Starts the term by appending a no-op, so that entries from earlier terms can be committed (Raft §8).</summary>
     public void Start()
@@ -64,7 +64,7 @@ internal sealed class LeaderRules
         _heartbeatAt = _state.Now;
         _heartbeatDue = false;
         _learnerBudgetBytes = LearnerBytesPerTick;
-        IsHandingOver = false;
+        IsTransferring = false;
         Append(EntryKind.NoOp, 0, _state.Log.LastAppendTimeMs, null, out _);
     }
 
@@ -72,7 +72,7 @@ internal sealed class LeaderRules
     {
         entry = default;
         if (_state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (IsHandingOver) return ProposeResult.TransferInProgress;
+        if (IsTransferring) return ProposeResult.TransferInProgress;
         var length = payload?.Length ?? 0;
         if (length > 0 && _uncommitted.Total > 0 && _uncommitted.Total + length > _state.Options.MaxUncommittedBytes)
         {
@@ -89,7 +89,7 @@ internal sealed class LeaderRules
     public ProposeResult ProposeConfiguration(RaftConfigurationChange change, long appendTimeMs)
     {
         if (_state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (IsHandingOver) return ProposeResult.TransferInProgress;
+        if (IsTransferring) return ProposeResult.TransferInProgress;
         var current = _state.Membership.Current;
         var isSettled = _state.HasCommittedOwnTerm && !current.IsJoint && _state.Membership.CurrentIndex <= _state.CommitIndex;
         if (!isSettled || change.TargetFrom(current) is not { } target) return ProposeResult.ConfigurationChangeRefused;
@@ -110,10 +110,10 @@ internal sealed class LeaderRules
         if (_state.Now - _heartbeatAt >= _state.Options.HeartbeatTicks) _heartbeatDue = true;
         foreach (var peer in Peers.All)
         {
-            if (!MayAnswerYet && !peer.IsLost && !IsActive(peer)) peer.Lose(Clock.Sequence);
-            peer.ChaseEnd(_state.Log.LastIndex, _state.Now);
-            peer.JudgeLag(_state.Now, _state.Options.InSyncTicks, Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks));
-            _snapshots.GiveUpOnLostChunk(peer);
+            if (!IsInGracePeriod && !peer.IsLost && !IsActive(peer)) peer.MarkLost(Clock.Sequence);
+            peer.UpdateCaughtUpAt(_state.Log.LastIndex, _state.Now);
+            peer.UpdateIsBehind(_state.Now, _state.Options.InSyncTicks, Math.Min(_state.Options.InSyncTicks, _state.Options.ElectionTimeoutTicks));
+            _snapshots.ExpireLostChunk(peer);
         }
 
         _witnesses.Tick();
@@ -121,10 +121,10 @@ internal sealed class LeaderRules
         // Check-quorum (thesis §6.2): a leader that cannot reach a quorum must step down.
         var timeout = _state.Options.ElectionTimeoutTicks;
         if (!_state.Options.CheckQuorum || _state.Now - Clock.StartedAt < timeout) return;
-        if (!Clock.WasSentWithin(Peers.AnsweredByQuorum(), timeout, _state.Now)) StepDown();
+        if (!Clock.WasSentWithin(Peers.SequenceAckedByQuorum(), timeout, _state.Now)) StepDown();
     }
 
-    public void DemandHeartbeat() => _heartbeatDue = true;
+    public void RequestHeartbeat() => _heartbeatDue = true;
 
     public void OnAppendResponse(in RaftMessage message, Progress peer)
     {
@@ -135,7 +135,7 @@ internal sealed class LeaderRules
     /// <summary>Appends a no-op for a follower that is waiting for a commit and already has the whole log.</summary>
     public void OnEntryRequest(in RaftMessage message)
     {
-        if (IsHandingOver || !_state.HasCommittedOwnTerm || message.LastIndex != _state.Log.LastIndex) return;
+        if (IsTransferring || !_state.HasCommittedOwnTerm || message.LastIndex != _state.Log.LastIndex) return;
         Append(EntryKind.NoOp, 0, _state.Log.LastAppendTimeMs, null, out _);
     }
 
@@ -178,7 +178,7 @@ internal sealed class LeaderRules
     {
         foreach (var peer in Peers.All)
         {
-            if (peer.Member.Node == node && !peer.IsSelf) peer.Lose(Clock.Sequence);
+            if (peer.Member.Node == node && !peer.IsSelf) peer.MarkLost(Clock.Sequence);
         }
     }
 
@@ -190,7 +190,7 @@ internal sealed class LeaderRules
     /// <summary>
     /// Advances the commit index. Only current-term entries commit by counting replicas; earlier entries commit with them (Raft §5.4.2).
     /// </summary>
-    public void CommitWhatQuorumHolds()
+    public void MaybeCommit()
     {
         var index = Peers.AckableByQuorum();
         var commits = index > _state.CommitIndex && _state.Log.TermAt(index) == _state.Term;
@@ -236,7 +236,7 @@ internal sealed class LeaderRules
     public bool IsInSync(Progress peer)
     {
         if (peer.IsSelf) return true;
-        if (peer.HasLostTail || peer.IsUnderSuspicion || peer.IsLost || !(MayAnswerYet || IsActive(peer))) return false;
+        if (peer.HasLostTail || peer.IsUnderSuspicion || peer.IsLost || !(IsInGracePeriod || IsActive(peer))) return false;
         if (peer.IsWitness) return true;
         if (_witnesses.IsAheadOf(peer)) return false;
         return peer.Ackable >= _state.Log.LastIndex || (!peer.IsBehind && _state.Now - peer.CaughtUpAt <= _state.Options.InSyncTicks);
@@ -248,7 +248,7 @@ internal sealed class LeaderRules
         var lagTicks = peer.IsSelf ? 0 : (int)Math.Min(_state.Now - peer.CaughtUpAt, int.MaxValue);
         return new PeerProgress(
             peer.Member, peer.IsVoter, peer.IsSelf ? _state.Log.LastIndex : peer.Match, ackable, IsActive(peer), IsInSync(peer),
-            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.SaysItIsSuspect)
+            peer.State == ProgressState.Snapshot, peer.HasLostTail, lagTicks, peer.ReportsSuspect)
         { IsHeldBack = IsOutOfBudget(peer), IsUnreachable = peer.IsLost };
     }
 
@@ -261,7 +261,7 @@ internal sealed class LeaderRules
     /// <summary>Records a response. Returns false if it is inconsistent with the leader's state, or if the leader stepped down as a result.</summary>
     private bool Acknowledge(in RaftMessage message, Progress peer)
     {
-        if (peer.IsWitness && HasOtherHistory(message))
+        if (peer.IsWitness && HasDiverged(message))
         {
             // The conflict makes the witness discard its log.
             peer.BecomeProbe(LogIndex.Min(message.MatchIndex, _state.Log.LastIndex) + 1);
@@ -270,7 +270,7 @@ internal sealed class LeaderRules
 
         if (message.Sequence > Clock.Sequence || message.MatchIndex > _state.Log.LastIndex) return false;
         var flushedMore = peer.Acknowledge(message, Clock.Sequence);
-        peer.TakeSuspicion(message, _state.Log.LastIndex, Clock.Sequence);
+        peer.TrackSuspectState(message, _state.Log.LastIndex, Clock.Sequence);
         peer.FreeWindow();
         if (peer.State == ProgressState.Probe && !message.Rejected && message.Kind == RaftMessageKind.AppendEntriesResponse
             && peer.Match + 1 >= peer.Next)
@@ -279,7 +279,7 @@ internal sealed class LeaderRules
         }
 
         if (peer.State == ProgressState.Snapshot && peer.Match >= peer.Snapshot!.LastIndex) peer.BecomeReplicate();
-        if (flushedMore) CommitWhatQuorumHolds();
+        if (flushedMore) MaybeCommit();
         return _state.Role == RaftRole.Leader;
     }
 
@@ -287,7 +287,7 @@ internal sealed class LeaderRules
     /// Detects a diverged witness. A follower reports its committed entries as matching without comparing them. A witness may have committed entries
     /// that every replica has since lost, and must not acknowledge the new entries at those indexes.
     /// </summary>
-    private bool HasOtherHistory(in RaftMessage response) => response.MatchIndex > _state.Log.LastIndex
+    private bool HasDiverged(in RaftMessage response) => response.MatchIndex > _state.Log.LastIndex
         || (response.LastTerm != Term.Zero && response.MatchIndex >= _state.Log.Boundary && _state.Log.TermAt(response.MatchIndex) != response.LastTerm);
 
     private void OnRejection(in RaftMessage message, Progress peer)
@@ -323,7 +323,7 @@ internal sealed class LeaderRules
         while (peer.Next <= _state.Log.LastIndex && !peer.IsWindowFull)
         {
             var last = Limit(peer);
-            if (last < peer.Next || IsHeldBack(peer, last)) break;
+            if (last < peer.Next || IsThrottled(peer, last)) break;
             SendAppend(peer, last, urgent: false);
             peer.Sent(last);
             sent = true;
@@ -337,7 +337,7 @@ internal sealed class LeaderRules
     /// Throttles learner catch-up. A message that reaches the log end is exempt; otherwise the learner could never keep up with new writes and be
     /// promoted.
     /// </summary>
-    private bool IsHeldBack(Progress peer, LogIndex last)
+    private bool IsThrottled(Progress peer, LogIndex last)
     {
         if (peer.IsVoter || peer.IsWitness || last >= _state.Log.LastIndex) return false;
         if (_learnerBudgetBytes <= 0) return true;

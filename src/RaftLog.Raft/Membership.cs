@@ -28,10 +28,10 @@ internal sealed class Membership
     public LogIndex CurrentIndex => _history[^1].Index;
 
     /// <summary>The newest configuration known to be committed.</summary>
-    public RaftConfiguration Settled => _history[0].Configuration;
+    public RaftConfiguration LastCommitted => _history[0].Configuration;
 
     /// <summary>The log index of <c>Settled</c>.</summary>
-    public LogIndex SettledIndex => _history[0].Index;
+    public LogIndex LastCommittedIndex => _history[0].Index;
 
     public bool IsVoter(Member member) => Current.IsVoter(member);
 
@@ -39,7 +39,7 @@ internal sealed class Membership
     /// True if the member is a voter in the last committed configuration or any later one. A voter whose removal is uncommitted still campaigns,
     /// without counting its own vote, because it may be the only replica that has the new configuration (thesis §4.2.2).
     /// </summary>
-    public bool MayStand(Member member)
+    public bool IsEligibleCandidate(Member member)
     {
         foreach (var (_, configuration) in _history)
         {

@@ -73,10 +73,10 @@ internal sealed class PeerSet(ReplicaState state)
     /// Returns the highest sequence number that a majority (of both sets) has responded to. That majority still recognized this leader after the
     /// message was sent.
     /// </summary>
-    public long AnsweredByQuorum()
+    public long SequenceAckedByQuorum()
     {
-        var sequence = AnsweredBy(_incoming);
-        return _outgoing.Length == 0 ? sequence : Math.Min(sequence, AnsweredBy(_outgoing));
+        var sequence = SequenceAckedBy(_incoming);
+        return _outgoing.Length == 0 ? sequence : Math.Min(sequence, SequenceAckedBy(_outgoing));
     }
 
     private static bool HasEnoughCopies(Progress[] voters)
@@ -110,7 +110,7 @@ internal sealed class PeerSet(ReplicaState state)
         return Quorum.ReachedByMajority(values);
     }
 
-    private long AnsweredBy(Progress[] voters)
+    private long SequenceAckedBy(Progress[] voters)
     {
         var values = _scratch.AsSpan(0, voters.Length);
         for (var i = 0; i < voters.Length; i++) values[i] = voters[i].IsSelf ? long.MaxValue : voters[i].AckedSequence;

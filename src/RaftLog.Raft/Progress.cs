@@ -60,7 +60,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     public long ClearedNonce { get; private set; }
 
     /// <summary>True if the member's latest response has the suspect flag, so it has not yet learned that the suspicion is lifted.</summary>
-    public bool SaysItIsSuspect { get; private set; }
+    public bool ReportsSuspect { get; private set; }
 
     /// <summary>True if the member may have lost entries that it acknowledged to any leader, and has not been refilled.</summary>
     public bool IsUnderSuspicion => SuspicionNonce != 0 && ClearedNonce != SuspicionNonce;
@@ -88,7 +88,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
 
     public bool IsWindowFull => _windowCount == _window.Length;
 
-    private (LogIndex End, long Tick) Chased { get; set; } = (new LogIndex(long.MaxValue), long.MinValue / 2);
+    private (LogIndex End, long Tick) CatchUpTarget { get; set; } = (new LogIndex(long.MaxValue), long.MinValue / 2);
 
     private long SuspicionNonce { get; set; }
 
@@ -112,28 +112,28 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// <summary>
     /// Updates <c>CaughtUpAt</c>. Under steady load a follower never reaches the current log end, so lag is measured against an earlier sample.
     /// </summary>
-    public void ChaseEnd(LogIndex end, long now)
+    public void UpdateCaughtUpAt(LogIndex end, long now)
     {
         if (IsLost)
         {
             // A returning member must reach the log end as of its return.
-            Chased = (end, now);
+            CatchUpTarget = (end, now);
             return;
         }
 
-        if (Ackable >= Chased.End) CaughtUpAt = Chased.Tick;
+        if (Ackable >= CatchUpTarget.End) CaughtUpAt = CatchUpTarget.Tick;
         if (Ackable >= end) CaughtUpAt = now;
-        if (Ackable >= Chased.End || Chased.End > end) Chased = (end, now);
+        if (Ackable >= CatchUpTarget.End || CatchUpTarget.End > end) CatchUpTarget = (end, now);
     }
 
     /// <summary>
     /// Sets <c>IsBehind</c> when the lag exceeds <paramref name="ticksMax"/>, and clears it when the lag falls to <paramref name="ticksToReturn"/>.
     /// </summary>
-    public void JudgeLag(long now, int ticksMax, int ticksToReturn) => IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
+    public void UpdateIsBehind(long now, int ticksMax, int ticksToReturn) => IsBehind = now - CaughtUpAt > (IsBehind ? ticksToReturn : ticksMax);
 
     /// <summary>Marks the member as lost until it responds to a message sent after this call.</summary>
     /// <param name="sentSequence">The last sequence sent.</param>
-    public void Lose(long sentSequence)
+    public void MarkLost(long sentSequence)
     {
         (IsLost, IsBehind, LostAtSequence) = (true, true, sentSequence);
         CaughtUpAt = long.MinValue / 2;
@@ -172,7 +172,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     public bool Acknowledge(in RaftMessage response, long sentSequence)
     {
         if (response.Sequence > LostAtSequence) IsLost = false;
-        if (response.Sequence >= AckedSequence) (AckedSequence, SaysItIsSuspect) = (response.Sequence, response.Suspect);
+        if (response.Sequence >= AckedSequence) (AckedSequence, ReportsSuspect) = (response.Sequence, response.Suspect);
         var refuses = response.Rejected && response.PrevIndex > LogIndex.Zero; // a declined transfer has no PrevIndex
         var end = refuses ? LogIndex.Min(response.LastIndex, response.PrevIndex - 1) : response.LastIndex;
         if (end < Ackable && response.Sequence > AckableKnownSince)
@@ -205,7 +205,7 @@ internal sealed class Progress(Member member, bool isSelf, bool isVoter, LogInde
     /// Tracks a suspect replica's refill. When the leader learns of the suspicion, its log contains every entry that was committed with that
     /// replica's acknowledgement, under any leader. The suspicion is lifted once the replica holds that log durably.
     /// </summary>
-    public void TakeSuspicion(in RaftMessage response, LogIndex lastIndex, long sentSequence)
+    public void TrackSuspectState(in RaftMessage response, LogIndex lastIndex, long sentSequence)
     {
         if (!response.Suspect)
         {

@@ -8,14 +8,14 @@ namespace RaftLog.Raft;
 /// </summary>
 internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
 {
-    public bool IsAsleep { get; private set; }
+    public bool IsQuiesced { get; private set; }
 
     /// <summary>
     /// A dead follower does not prevent quiescing if a live quorum has the whole log. The follower is probed when its broker returns.
     /// </summary>
-    public bool LeaderMaySleep(bool owesEffects)
+    public bool LeaderMayQuiesce(bool hasPendingEffects)
     {
-        if (owesEffects || !state.HasCommittedOwnTerm || !IsComplete(state.Log.LastIndex)) return false;
+        if (hasPendingEffects || !state.HasCommittedOwnTerm || !IsComplete(state.Log.LastIndex)) return false;
         if (state.Membership.Current.IsJoint || leader.Peers.AckableByQuorum() < state.Log.LastIndex) return false;
         foreach (var peer in leader.Peers.All)
         {
@@ -26,23 +26,23 @@ internal sealed class QuiescenceRules(ReplicaState state, LeaderRules leader)
         return state.Now - leader.Clock.StartedAt >= state.Options.ElectionTimeoutTicks;
     }
 
-    public bool TryFallAsleep(NodeId leaderNode, Term term, LogIndex lastIndex, bool owesEffects)
+    public bool TryQuiesce(NodeId leaderNode, Term term, LogIndex lastIndex, bool hasPendingEffects)
     {
-        if (owesEffects || term != state.Term || leaderNode != state.Leader.Node || !state.IsTermDurable || !IsComplete(lastIndex)) return false;
-        if (state.Role == RaftRole.Leader && !LeaderMaySleep(owesEffects)) return false;
+        if (hasPendingEffects || term != state.Term || leaderNode != state.Leader.Node || !state.IsTermDurable || !IsComplete(lastIndex)) return false;
+        if (state.Role == RaftRole.Leader && !LeaderMayQuiesce(hasPendingEffects)) return false;
         if (state.Role is not (RaftRole.Leader or RaftRole.Follower) || state.IsSuspect || state.Installing is not null) return false;
-        IsAsleep = true;
+        IsQuiesced = true;
         return true;
     }
 
     public void Wake()
     {
-        if (!IsAsleep) return;
-        IsAsleep = false;
+        if (!IsQuiesced) return;
+        IsQuiesced = false;
         if (state.Role == RaftRole.Leader)
         {
-            leader.Clock.StartAnew(state.Now);
-            leader.DemandHeartbeat();
+            leader.Clock.Restart(state.Now);
+            leader.RequestHeartbeat();
         }
         else
         {

@@ -27,7 +27,7 @@ public sealed partial record RaftConfiguration
     public void WriteTo(Span<byte> destination)
     {
         if (destination.Length < EncodedLength) throw new ArgumentException("The destination is shorter than EncodedLength.", nameof(destination));
-        Invariant.Check(Defect() is null);
+        Invariant.Check(FindValidationError() is null);
         destination[0] = FormatVersion;
         BinaryPrimitives.WriteUInt16BigEndian(destination[1..], (ushort)Voters.Count);
         BinaryPrimitives.WriteUInt16BigEndian(destination[3..], (ushort)OutgoingVoters.Count);
@@ -69,7 +69,7 @@ public sealed partial record RaftConfiguration
             OutgoingVoters = ReadMembers(ref rest, outgoing),
             Learners = ReadMembers(ref rest, learners),
         };
-        if (read.Defect() is not null) return false;
+        if (read.FindValidationError() is not null) return false;
         configuration = read;
         return true;
     }

@@ -21,7 +21,7 @@ public sealed partial record RaftConfiguration
             OutgoingVoters = Sorted(outgoing ?? []),
             Learners = Sorted(learners ?? []),
         };
-        if (configuration.Defect() is { } defect) throw new ArgumentException(defect, nameof(voters));
+        if (configuration.FindValidationError() is { } error) throw new ArgumentException(error, nameof(voters));
         return configuration;
     }
 
@@ -116,7 +116,7 @@ public sealed partial record RaftConfiguration
     }
 
     /// <summary>Returns a validation error, or null if the member lists are valid.</summary>
-    internal string? Defect()
+    internal string? FindValidationError()
     {
         if (CountCopies(Voters) == 0 || (IsJoint && CountCopies(OutgoingVoters) == 0)) return "A configuration needs at least one voter that is not a witness.";
         if (Voters.Count + OutgoingVoters.Count + Learners.Count > MembersMax) return "A configuration has too many members.";

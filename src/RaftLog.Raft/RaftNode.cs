@@ -15,7 +15,7 @@ public sealed class RaftNode
     private readonly ReadRules _reads;
     private readonly TransferRules _transfer;
     private readonly SnapshotReceiver _snapshots;
-    private readonly QuiescenceRules _sleep;
+    private readonly QuiescenceRules _quiescence;
     private Term _leadingTerm = Term.None;
     private LogIndex _handedOutCommit;
     private bool _isReadyOut;
@@ -37,7 +37,7 @@ public sealed class RaftNode
         _reads = new ReadRules(_state, _leader);
         _transfer = new TransferRules(_state, _leader);
         _snapshots = new SnapshotReceiver(_state);
-        _sleep = new QuiescenceRules(_state, _leader);
+        _quiescence = new QuiescenceRules(_state, _leader);
         _handedOutCommit = _state.CommitIndex;
     }
 
@@ -85,10 +85,10 @@ public sealed class RaftNode
     public LogIndex ConfigurationIndex => _state.Membership.CurrentIndex;
 
     /// <summary>The newest configuration known to be committed, and therefore safe to publish.</summary>
-    public RaftConfiguration CommittedConfiguration => _state.Membership.Settled;
+    public RaftConfiguration CommittedConfiguration => _state.Membership.LastCommitted;
 
     /// <summary>The log index of <see cref="CommittedConfiguration"/>.</summary>
-    public LogIndex CommittedConfigurationIndex => _state.Membership.SettledIndex;
+    public LogIndex CommittedConfigurationIndex => _state.Membership.LastCommittedIndex;
 
     /// <summary>True if this replica is a voter in the active configuration.</summary>
     public bool IsVoter => _state.IsVoter;
@@ -132,26 +132,26 @@ public sealed class RaftNode
     }
 
     /// <summary>True during a leadership transfer, when proposals are rejected.</summary>
-    public bool IsTransferring => _leader.IsHandingOver && IsLeader;
+    public bool IsTransferring => _leader.IsTransferring && IsLeader;
 
     /// <summary>Payload bytes appended by this leader that are not yet both committed and locally durable; 0 on a non-leader.</summary>
     public long UncommittedBytes => IsLeader ? _leader.UncommittedTotal : 0;
 
     /// <summary>True while quiesced. The replica then needs no ticks, and new input wakes it.</summary>
-    public bool IsAsleep => _sleep.IsAsleep;
+    public bool IsAsleep => _quiescence.IsQuiesced;
 
     /// <summary>
     /// True for an idle leader that may quiesce: every responsive member holds the whole log durably and has been sent the final commit index. See
     /// <see cref="Dormancy"/> for the protocol.
     /// </summary>
-    public bool MaySleep => _reads.IsIdle && !IsTransferring && _sleep.LeaderMaySleep(HasEffects());
+    public bool MaySleep => _reads.IsIdle && !IsTransferring && _quiescence.LeaderMayQuiesce(HasEffects());
 
     /// <summary>Quiesces a leader whose followers have agreed, or a follower whose leader requests it with the given term and last index.</summary>
     /// <returns>False if this replica's state does not match; it then stays awake.</returns>
     public bool TryFallAsleep(NodeId leader, Term term, LogIndex lastIndex)
     {
         Enter();
-        return _reads.IsIdle && !IsTransferring && _sleep.TryFallAsleep(leader, term, lastIndex, HasEffects());
+        return _reads.IsIdle && !IsTransferring && _quiescence.TryQuiesce(leader, term, lastIndex, HasEffects());
     }
 
     /// <summary>Wakes a quiesced replica. Leases and liveness tracking are reset.</summary>
@@ -160,7 +160,7 @@ public sealed class RaftNode
     public void Wake(bool leaderLost = false, int jitterTicks = 0)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(jitterTicks);
-        _sleep.Wake();
+        _quiescence.Wake();
         if (leaderLost && !IsLeader) _state.LoseLeader(jitterTicks);
     }
 
@@ -168,19 +168,19 @@ public sealed class RaftNode
     public void Distrust()
     {
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         if (_state.HasCommittedOwnTerm) return; // this leader has every committed entry
         if (_state.Role != RaftRole.Follower) _state.BecomeFollower(_state.Term, new Member(NodeId.None, Guid.Empty)); // discard the self-vote
-        _state.FallUnderSuspicion();
-        FollowRole();
+        _state.MarkSuspect();
+        ApplyRoleChange();
     }
 
     /// <summary>Advances logical time by one tick.</summary>
     public void Tick()
     {
         Enter();
-        _sleep.Wake();
-        _state.PassTick();
+        _quiescence.Wake();
+        _state.AdvanceTick();
         _reads.Tick();
         if (IsLeader)
         {
@@ -192,7 +192,7 @@ public sealed class RaftNode
             _election.Tick();
         }
 
-        FollowRole();
+        ApplyRoleChange();
     }
 
     /// <summary>
@@ -202,9 +202,9 @@ public sealed class RaftNode
     public void Campaign()
     {
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         _election.Campaign();
-        FollowRole();
+        ApplyRoleChange();
     }
 
     /// <summary>Handles a message from a peer. Malformed and stale messages, and responses from non-members, are ignored.</summary>
@@ -213,9 +213,9 @@ public sealed class RaftNode
     public void Step(in RaftMessage message, ReadOnlySpan<LogEntry> entries)
     {
         Enter();
-        _sleep.Wake();
-        if (IsForThisReplica(message) && TakesTerm(message)) Dispatch(message, entries);
-        FollowRole();
+        _quiescence.Wake();
+        if (IsForThisReplica(message) && CheckTerm(message)) Dispatch(message, entries);
+        ApplyRoleChange();
     }
 
     /// <summary>Appends an entry if this replica is the leader.</summary>
@@ -229,7 +229,7 @@ public sealed class RaftNode
         if (kind is not (EntryKind.Data or EntryKind.Command)) throw new ArgumentOutOfRangeException(nameof(kind));
         ArgumentOutOfRangeException.ThrowIfNegative(recordSpan);
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         return _leader.Propose(kind, recordSpan, appendTimeMs, payload, out entry);
     }
 
@@ -241,7 +241,7 @@ public sealed class RaftNode
     {
         ArgumentNullException.ThrowIfNull(change);
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         return _leader.ProposeConfiguration(change, appendTimeMs);
     }
 
@@ -253,7 +253,7 @@ public sealed class RaftNode
     public long RequestRead()
     {
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         return _reads.Request();
     }
 
@@ -264,7 +264,7 @@ public sealed class RaftNode
     public void RequestEntry()
     {
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         _follower.RequestEntry();
     }
 
@@ -280,7 +280,7 @@ public sealed class RaftNode
     {
         ArgumentOutOfRangeException.ThrowIfNegative(overdueTicks);
         index = default;
-        return !IsAsleep && _reads.TryLease(overdueTicks, _transfer.IsLoyaltyReleased, out index);
+        return !IsAsleep && _reads.TryLease(overdueTicks, _transfer.IsLeaseReleased, out index);
     }
 
     /// <summary>Starts a leadership transfer. Proposals are rejected until the leader changes or an election timeout passes.</summary>
@@ -288,7 +288,7 @@ public sealed class RaftNode
     public ProposeResult TransferLeadership(NodeId target)
     {
         Enter();
-        _sleep.Wake();
+        _quiescence.Wake();
         return _transfer.Transfer(target);
     }
 
@@ -304,7 +304,7 @@ public sealed class RaftNode
     {
         _state.Persisted(state);
         _election.OnHardStateDurable();
-        FollowRole();
+        ApplyRoleChange();
     }
 
     /// <summary>
@@ -323,15 +323,15 @@ public sealed class RaftNode
         if (!_state.Log.Ackable(lastIndex, term, logGeneration)) return;
         if (IsLeader)
         {
-            _leader.CommitWhatQuorumHolds();
-            _state.ReconsiderOwnSuspicion();
+            _leader.MaybeCommit();
+            _state.ReevaluateSuspect();
         }
         else
         {
             _follower.OnAckable();
         }
 
-        FollowRole();
+        ApplyRoleChange();
     }
 
     /// <summary>Reports that a chunk from <see cref="Ready.SnapshotChunks"/> is written (not necessarily durable).</summary>
@@ -500,20 +500,20 @@ public sealed class RaftNode
     }
 
     /// <summary>The common term check (Raft figure 2, rules for all servers). Returns false if the message must not be dispatched.</summary>
-    private bool TakesTerm(in RaftMessage message)
+    private bool CheckTerm(in RaftMessage message)
     {
         if (message.Term > Term)
         {
             // The term must not be raised by a pre-vote, or by a vote request that arrives while the leader is alive.
             if (message.Kind == RaftMessageKind.PreVoteRequest) return true;
-            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsLoyal && !message.Urgent) return false;
+            if (message.Kind == RaftMessageKind.VoteRequest && _state.IsInLeaderLease && !message.Urgent) return false;
             _state.BecomeFollower(message.Term, LeaderIn(message));
             return true;
         }
 
         if (message.Term < Term)
         {
-            if (message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow) _follower.AnswerDeposedLeader(message);
+            if (message.IsFromLeader && message.Kind != RaftMessageKind.TimeoutNow) _follower.RespondToStaleLeader(message);
 
             // A lagging voter grants a pre-vote with its own, lower term. CampaignTerm identifies the round.
             return message.Kind is RaftMessageKind.PreVoteRequest or RaftMessageKind.VoteRequest or RaftMessageKind.PreVoteResponse;
@@ -536,7 +536,7 @@ public sealed class RaftNode
         var sender = new Member(message.From, message.FromReplica);
         if (message.IsFromLeader && sender == _state.Leader)
         {
-            _state.HeardFromLeader(message.Sequence);
+            _state.RecordLeaderContact(message.Sequence);
             _follower.OnSuspicion(message);
         }
 
@@ -561,11 +561,11 @@ public sealed class RaftNode
             default: break;
         }
 
-        if (message.IsFromLeader) _state.JudgeAge(_state.Membership.Current, _state.Membership.CurrentIndex, message.CommitIndex);
+        if (message.IsFromLeader) _state.CheckObsoleteConfiguration(_state.Membership.Current, _state.Membership.CurrentIndex, message.CommitIndex);
     }
 
     /// <summary>Sets up or tears down leader state after a role change.</summary>
-    private void FollowRole()
+    private void ApplyRoleChange()
     {
         if (IsLeader && _leadingTerm != Term)
         {

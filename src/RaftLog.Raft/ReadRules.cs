@@ -14,8 +14,8 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     private readonly List<(long Id, long Deadline)> _forwarded = [];
     private int _notStarted;
     private Term _pendingTerm;
-    private Member _asked;
-    private Term _askedTerm;
+    private Member _forwardedTo;
+    private Term _forwardedTerm;
     private long _lastId;
 
     /// <summary>Starts a local read, which completes with a <see cref="ReadState"/>.</summary>
@@ -30,8 +30,8 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
         }
         else if (state.Role == RaftRole.Follower && !state.Leader.Node.IsNone && _forwarded.Count < state.Options.MaxPendingReads)
         {
-            FailOvertaken();
-            (_asked, _askedTerm) = (state.Leader, state.Term);
+            FailStaleForwarded();
+            (_forwardedTo, _forwardedTerm) = (state.Leader, state.Term);
             _forwarded.Add((id, Deadline));
             state.Send(state.To(state.Leader, RaftMessageKind.ReadIndexRequest) with { ReadId = id });
         }
@@ -77,7 +77,7 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     {
         index = state.CommitIndex;
         if (!state.HasCommittedOwnTerm || isReleased) return false;
-        var answered = leader.Peers.AnsweredByQuorum();
+        var answered = leader.Peers.SequenceAckedByQuorum();
         if (answered == long.MaxValue) return true;
         if (!state.Options.LeaseReads) return false;
         var ticks = state.Options.ElectionTimeoutTicks - state.Options.LeaseMarginTicks - overdueTicks;
@@ -86,7 +86,7 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
 
     public void Tick()
     {
-        while (_pending.Count > 0 && _pending.Peek().Deadline <= state.Now) Answer(_pending.Dequeue(), failed: true);
+        while (_pending.Count > 0 && _pending.Peek().Deadline <= state.Now) Respond(_pending.Dequeue(), failed: true);
         if (_notStarted > _pending.Count) _notStarted = _pending.Count;
         for (var i = _forwarded.Count - 1; i >= 0; i--)
         {
@@ -97,20 +97,20 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     /// <summary>Starts a heartbeat round for new reads and completes confirmed reads. Runs before the leader emits its messages.</summary>
     public void Emit()
     {
-        FailOvertaken();
+        FailStaleForwarded();
         if (_pending.Count > 0 && (state.Role != RaftRole.Leader || state.Term != _pendingTerm)) FailAll();
         if (state.Role != RaftRole.Leader || _pending.Count == 0) return;
         if (_notStarted > 0 && state.HasCommittedOwnTerm) StartRound();
-        var answered = leader.Peers.AnsweredByQuorum();
-        while (_pending.Count > _notStarted && _pending.Peek().Round < answered) Answer(_pending.Dequeue(), failed: false);
+        var answered = leader.Peers.SequenceAckedByQuorum();
+        while (_pending.Count > _notStarted && _pending.Peek().Round < answered) Respond(_pending.Dequeue(), failed: false);
     }
 
     private long Deadline => state.Now + (2 * state.Options.ElectionTimeoutTicks);
 
     /// <summary>Fails forwarded reads after a leader or term change, because the old leader's responses would be ignored.</summary>
-    private void FailOvertaken()
+    private void FailStaleForwarded()
     {
-        if (_forwarded.Count == 0 || (_asked == state.Leader && _askedTerm == state.Term)) return;
+        if (_forwarded.Count == 0 || (_forwardedTo == state.Leader && _forwardedTerm == state.Term)) return;
         for (var i = _forwarded.Count - 1; i >= 0; i--) FailForwarded(i);
     }
 
@@ -133,12 +133,12 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
         }
 
         _notStarted = 0;
-        leader.DemandHeartbeat();
+        leader.RequestHeartbeat();
     }
 
     private void FailAll()
     {
-        while (_pending.Count > 0) Answer(_pending.Dequeue(), failed: true);
+        while (_pending.Count > 0) Respond(_pending.Dequeue(), failed: true);
         _notStarted = 0;
     }
 
@@ -148,15 +148,15 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
         _forwarded.RemoveAt(slot);
     }
 
-    private void Answer(in Pending read, bool failed)
+    private void Respond(in Pending read, bool failed)
     {
-        if (read.Asker == default)
+        if (read.Requester == default)
         {
             state.ReadStates.Add(new ReadState(read.Id, read.Index, failed));
             return;
         }
 
-        state.Send(state.To(read.Asker, RaftMessageKind.ReadIndexResponse) with
+        state.Send(state.To(read.Requester, RaftMessageKind.ReadIndexResponse) with
         {
             ReadId = read.Id,
             CommitIndex = read.Index,
@@ -165,9 +165,9 @@ internal sealed class ReadRules(ReplicaState state, LeaderRules leader)
     }
 
     /// <param name="Id">The read id assigned by the requester.</param>
-    /// <param name="Asker">The requesting follower; default for a local read.</param>
+    /// <param name="Requester">The requesting follower; default for a local read.</param>
     /// <param name="Round">The last sequence number sent before the read's round started. Responses to later messages confirm the read.</param>
     /// <param name="Index">The index the read must see.</param>
     /// <param name="Deadline">The tick at which the read times out.</param>
-    private readonly record struct Pending(long Id, Member Asker, long Round, LogIndex Index, long Deadline);
+    private readonly record struct Pending(long Id, Member Requester, long Round, LogIndex Index, long Deadline);
 }

@@ -25,7 +25,7 @@ internal sealed class ReplicaState
         Vote = restored.HardState.Vote;
         Durable = HandedOut = restored.HardState;
         CommitIndex = ValidatedIndex = restored.CommitIndex;
-        if (restored.IsSuspect || restored.IsRefilling) FallUnderSuspicion();
+        if (restored.IsSuspect || restored.IsRefilling) MarkSuspect();
         IsRefilling = restored.IsRefilling;
         Snapshot = restored.Snapshot;
         ElectionFloor = restored.ElectionFloor;
@@ -96,7 +96,7 @@ internal sealed class ReplicaState
     public LogPosition LastPosition => new(Log.LastTerm, Log.LastIndex);
 
     /// <summary>False while this log is known to lack the group's configuration, or is an empty one that is being refilled.</summary>
-    public bool MayStand => Supports(LastPosition) && !(IsRefilling && Log.LastIndex == LogIndex.Zero) && (ElectionFloor is not null || !HasMissedConfiguration);
+    public bool IsEligibleCandidate => Supports(LastPosition) && !(IsRefilling && Log.LastIndex == LogIndex.Zero) && (ElectionFloor is not null || !HasMissedConfiguration);
 
     /// <summary>Identifies the current suspicion, so that only a message with this nonce can lift it; 0 if not suspect.</summary>
     public long SuspectNonce { get; private set; }
@@ -148,9 +148,9 @@ internal sealed class ReplicaState
     /// <summary>
     /// Leader stickiness: true while this replica is the leader or had recent leader contact, and so withholds votes (thesis §4.2.3, §6.4.1).
     /// </summary>
-    public bool IsLoyal => Options.CheckQuorum && (Role == RaftRole.Leader || Now - LastLeaderContact < Options.ElectionTimeoutTicks);
+    public bool IsInLeaderLease => Options.CheckQuorum && (Role == RaftRole.Leader || Now - LastLeaderContact < Options.ElectionTimeoutTicks);
 
-    public void PassTick() => Now++;
+    public void AdvanceTick() => Now++;
 
     /// <summary>Handles the loss of the leader's broker: ends leader stickiness and schedules a campaign after the jitter.</summary>
     public void LoseLeader(int jitterTicks)
@@ -188,7 +188,7 @@ internal sealed class ReplicaState
         // Drop queued appends: their ranges may soon hold another leader's entries.
         var led = Role == RaftRole.Leader;
         if (led) Messages.RemoveNew(static message => message.Kind == RaftMessageKind.AppendEntries);
-        if (moved || leader != Leader) ForgetLeader(leader);
+        if (moved || leader != Leader) ClearLeader(leader);
         Become(RaftRole.Follower);
 
         // Only a granted vote or leader contact restarts a running timer. Otherwise a candidate that cannot win would delay one that can.
@@ -199,7 +199,7 @@ internal sealed class ReplicaState
     public void BecomePreCandidate()
     {
         Invariant.Check(Role != RaftRole.Leader);
-        ForgetLeader(new Member(NodeId.None, Guid.Empty));
+        ClearLeader(new Member(NodeId.None, Guid.Empty));
         Become(RaftRole.PreCandidate);
         RestartElectionTimer(newTimeout: true);
     }
@@ -209,7 +209,7 @@ internal sealed class ReplicaState
     {
         Invariant.Check(Role != RaftRole.Leader);
         (Term, Vote, VoteReplica) = (Term.Next(), Self.Node, Self.ReplicaUuid);
-        ForgetLeader(new Member(NodeId.None, Guid.Empty));
+        ClearLeader(new Member(NodeId.None, Guid.Empty));
         Become(RaftRole.Candidate);
         RestartElectionTimer(newTimeout: true);
     }
@@ -219,7 +219,7 @@ internal sealed class ReplicaState
     {
         // Trap 27: this incarnation must have started the term by campaigning. Leadership is never restored from disk.
         Invariant.Check(Role == RaftRole.Candidate && IsTermDurable && Durable.Vote == Self.Node);
-        ForgetLeader(Self);
+        ClearLeader(Self);
         Become(RaftRole.Leader);
     }
 
@@ -237,7 +237,7 @@ internal sealed class ReplicaState
     }
 
     /// <summary>Records contact from the current leader. Any message counts, not only a successful append.</summary>
-    public void HeardFromLeader(long sequence)
+    public void RecordLeaderContact(long sequence)
     {
         LastLeaderContact = Now;
         if (sequence > LastSequence) LastSequence = sequence;
@@ -257,14 +257,14 @@ internal sealed class ReplicaState
         Invariant.Check(index <= Log.LastIndex);
         CommitIndex = index;
         if (ValidatedIndex < index) ValidatedIndex = index;
-        var settled = Membership.SettledIndex;
+        var settled = Membership.LastCommittedIndex;
         Membership.Committed(index);
-        if (Membership.SettledIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), Membership.SettledIndex));
-        ReconsiderOwnSuspicion();
+        if (Membership.LastCommittedIndex != settled || ElectionFloor?.Term < Term) RaiseFloor(new LogPosition(Log.TermAt(index), Membership.LastCommittedIndex));
+        ReevaluateSuspect();
     }
 
     /// <summary>Marks this replica as suspect: it may have lost acknowledged entries.</summary>
-    public void FallUnderSuspicion()
+    public void MarkSuspect()
     {
         if (IsSuspect) return;
         IsSuspect = true;
@@ -279,7 +279,7 @@ internal sealed class ReplicaState
     /// <param name="configuration">The configuration that is active on this replica, or about to be.</param>
     /// <param name="index">The configuration's log index.</param>
     /// <param name="commitIndex">The commit index reported by the leader.</param>
-    public void JudgeAge(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
+    public void CheckObsoleteConfiguration(RaftConfiguration configuration, LogIndex index, LogIndex commitIndex)
     {
         if (IsWitness) return;
         if (!IsSuspect || Role != RaftRole.Follower || Leader.Node.IsNone || commitIndex < index || configuration.IsVoter(Leader)) return;
@@ -292,7 +292,7 @@ internal sealed class ReplicaState
     /// <summary>Returns a random positive number that is unique across this replica's incarnations and in-flight messages.</summary>
     public long NewNonce() => ((long)_random.Next(int.MaxValue) << 31) + _random.Next(int.MaxValue) + 1;
 
-    public void LiftSuspicion() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
+    public void ClearSuspect() => (IsSuspect, IsRefilling, _missedConfiguration, SuspectNonce) = (false, false, null, 0);
 
     /// <summary>False for a log that lacks a membership change which this replica may have acknowledged and forgotten.</summary>
     public bool Supports(LogPosition log) =>
@@ -302,9 +302,9 @@ internal sealed class ReplicaState
     /// Lifts a leader's suspicion once it has committed in its term and holds the committed entries durably. A leader has every committed entry (Raft
     /// §5.4.3).
     /// </summary>
-    public void ReconsiderOwnSuspicion()
+    public void ReevaluateSuspect()
     {
-        if (IsSuspect && HasCommittedOwnTerm && Log.AckableIndex >= CommitIndex) LiftSuspicion();
+        if (IsSuspect && HasCommittedOwnTerm && Log.AckableIndex >= CommitIndex) ClearSuspect();
     }
 
     /// <summary>Replaces the log, and everything derived from it, by a snapshot.</summary>
@@ -355,7 +355,7 @@ internal sealed class ReplicaState
         if (ElectionFloor is { } floor && position.Reaches(floor)) ElectionFloor = position;
     }
 
-    private void ForgetLeader(Member leader)
+    private void ClearLeader(Member leader)
     {
         RoleChanged |= leader != Leader;
         Leader = leader;

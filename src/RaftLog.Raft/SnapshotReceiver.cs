@@ -21,7 +21,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         // Check this first: an older snapshot must never replace committed entries (trap 11).
         if (snapshot.LastIndex <= state.CommitIndex)
         {
-            Answer(message, snapshot.Length, done: true);
+            Respond(message, snapshot.Length, done: true);
             return;
         }
 
@@ -30,7 +30,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         {
             state.Validated(snapshot.LastIndex);
             state.AdvanceCommit(snapshot.LastIndex);
-            Answer(message, snapshot.Length, done: true);
+            Respond(message, snapshot.Length, done: true);
             return;
         }
 
@@ -39,7 +39,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         if (message.SnapshotOffset != _received)
         {
             // The chunk is a duplicate, predates a restart, or comes from a leader that does not know our position. Report where to resume.
-            Answer(message, _received, done: false);
+            Respond(message, _received, done: false);
             return;
         }
 
@@ -63,7 +63,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             _receiving = null;
         }
 
-        if (state.Installing is null) Tell(chunk.Snapshot, _received, done: false);
+        if (state.Installing is null) ReportProgress(chunk.Snapshot, _received, done: false);
     }
 
     public void OnFailed(SnapshotDescriptor snapshot)
@@ -73,7 +73,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         _isWriting = false;
         _received = 0;
         state.Installing = ToInstall = null;
-        Tell(snapshot, 0, done: false);
+        ReportProgress(snapshot, 0, done: false);
     }
 
     public void OnInstalled(SnapshotDescriptor snapshot)
@@ -81,7 +81,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         Invariant.Check(state.Installing is { } installing && installing.LastIndex == snapshot.LastIndex);
         state.Installing = ToInstall = null;
         state.ResetTo(snapshot);
-        Tell(snapshot, snapshot.Length, done: true);
+        ReportProgress(snapshot, snapshot.Length, done: true);
     }
 
     public SnapshotDescriptor? HandOut()
@@ -102,7 +102,7 @@ internal sealed class SnapshotReceiver(ReplicaState state)
         _sender = message.FromReplica;
         _received = 0;
         _isWriting = false;
-        state.JudgeAge(snapshot.Configuration, snapshot.LastIndex, snapshot.LastIndex);
+        state.CheckObsoleteConfiguration(snapshot.Configuration, snapshot.LastIndex, snapshot.LastIndex);
     }
 
     private static bool IsWellFormed(in RaftMessage message, SnapshotDescriptor snapshot)
@@ -112,13 +112,13 @@ internal sealed class SnapshotReceiver(ReplicaState state)
             && message.SnapshotOffset + length <= snapshot.Length
             && message.SnapshotDone == (message.SnapshotOffset + length == snapshot.Length)
             && (length > 0 || message.SnapshotDone)
-            && snapshot.LastIndex > LogIndex.Zero && snapshot.LastTerm <= message.Term && snapshot.Configuration.Defect() is null;
+            && snapshot.LastIndex > LogIndex.Zero && snapshot.LastTerm <= message.Term && snapshot.Configuration.FindValidationError() is null;
     }
 
-    private void Answer(in RaftMessage message, long received, bool done) =>
+    private void Respond(in RaftMessage message, long received, bool done) =>
         Send(state.Reply(message, RaftMessageKind.InstallSnapshotResponse), message.Snapshot!, received, done);
 
-    private void Tell(SnapshotDescriptor snapshot, long received, bool done)
+    private void ReportProgress(SnapshotDescriptor snapshot, long received, bool done)
     {
         if (state.Role != RaftRole.Follower || state.Leader.Node.IsNone) return;
         Send(state.To(state.Leader, RaftMessageKind.InstallSnapshotResponse), snapshot, received, done);

@@ -9,7 +9,7 @@ internal sealed class SnapshotSender(ReplicaState state, LeaderClock clock)
     public void TickBegins() => _budgetBytes = state.Options.SnapshotBytesPerTick;
 
     /// <summary>Allows a chunk to be resent if no response arrived within an election timeout.</summary>
-    public void GiveUpOnLostChunk(Progress peer)
+    public void ExpireLostChunk(Progress peer)
     {
         if (peer.SnapshotSentAt is { } sentAt && state.Now - sentAt >= state.Options.ElectionTimeoutTicks) peer.SnapshotSentAt = null;
     }

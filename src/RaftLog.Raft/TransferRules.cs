@@ -10,22 +10,22 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
 {
     private Member? _target;
     private long _deadline;
-    private bool _isTold;
+    private bool _isTimeoutNowSent;
     private Term _releasedTerm = Term.None;
 
     /// <summary>True once a TimeoutNow has been sent in this term. Leases are then disabled until the next term.</summary>
-    public bool IsLoyaltyReleased => _releasedTerm == state.Term;
+    public bool IsLeaseReleased => _releasedTerm == state.Term;
 
     public ProposeResult Transfer(NodeId node)
     {
         if (state.Role != RaftRole.Leader) return ProposeResult.NotLeader;
-        if (leader.IsHandingOver) return ProposeResult.TransferInProgress;
+        if (leader.IsTransferring) return ProposeResult.TransferInProgress;
         if (leader.Peers.Find(node) is not { IsVoter: true, HasLostTail: false, IsWitness: false } peer) return ProposeResult.ConfigurationChangeRefused;
         if (peer.IsSelf) return ProposeResult.Accepted;
         _target = peer.Member;
         _deadline = state.Now + state.Options.ElectionTimeoutTicks;
-        _isTold = false;
-        leader.IsHandingOver = true;
+        _isTimeoutNowSent = false;
+        leader.IsTransferring = true;
         return ProposeResult.Accepted;
     }
 
@@ -36,7 +36,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
 
     public void Emit()
     {
-        if (_target is not { } target || _isTold) return;
+        if (_target is not { } target || _isTimeoutNowSent) return;
         if (state.Role != RaftRole.Leader || leader.Peers.Find(target) is not { IsVoter: true } peer)
         {
             Abort();
@@ -44,7 +44,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
         }
 
         if (peer.Match < state.Log.LastIndex || !CanElectSuccessor()) return;
-        _isTold = true;
+        _isTimeoutNowSent = true;
         _releasedTerm = state.Term;
         state.Send(state.To(target, RaftMessageKind.TimeoutNow) with { Sequence = leader.Clock.NextSequence() });
     }
@@ -55,7 +55,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     /// <returns>False if no TimeoutNow to that member is outstanding.</returns>
     public bool Declined(Member by)
     {
-        if (!_isTold || _target != by) return false;
+        if (!_isTimeoutNowSent || _target != by) return false;
         Abort();
         return true;
     }
@@ -78,7 +78,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     public void Abort()
     {
         _target = null;
-        leader.IsHandingOver = false;
+        leader.IsTransferring = false;
     }
 
     /// <summary>
@@ -92,7 +92,7 @@ internal sealed class TransferRules(ReplicaState state, LeaderRules leader)
     {
         { IsSelf: true } => state.IsSuspect ? VoterState.Suspect : VoterState.Clean,
         null or { IsLost: true } or { AckedSequence: 0 } => VoterState.Unavailable,
-        { SaysItIsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // may be only suspect; assume the worse
+        { ReportsSuspect: true } or { HasLostTail: true } => VoterState.Refilling, // may be only suspect; assume the worse
         _ => VoterState.Clean,
     };
 }

@@ -15,25 +15,25 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
     /// <summary>The maximum number of indexes per message, because a gap entry's index span is a 32-bit value.</summary>
     public const int IndexesMax = 1 << 30;
 
-    private (LogIndex End, long Tick) _chased;
+    private (LogIndex End, long Tick) _catchUpTarget;
     private LogIndex _end;
-    private long _keptUpAt;
+    private long _caughtUpAt;
     private long _grewAt;
-    private long _fedAt;
+    private long _sentAt;
     private bool _isDue;
 
     /// <summary>The maximum lag of the full replicas before witnesses are used to commit.</summary>
-    private int PatienceTicks => Math.Max(1, state.Options.ElectionTimeoutTicks / 2);
+    private int LagTicksMax => Math.Max(1, state.Options.ElectionTimeoutTicks / 2);
 
     /// <summary>True if the full replicas are too slow, or too few are alive, to commit on their own.</summary>
-    private bool IsNeeded => state.Now - _keptUpAt > PatienceTicks || !peers.HasEnoughCopies();
+    private bool IsNeeded => state.Now - _caughtUpAt > LagTicksMax || !peers.HasEnoughCopies();
 
     /// <summary>Resets the state for a new leader term.</summary>
     public void Start()
     {
         _end = state.Log.LastIndex;
-        _chased = (_end, state.Now);
-        _keptUpAt = _grewAt = _fedAt = state.Now;
+        _catchUpTarget = (_end, state.Now);
+        _caughtUpAt = _grewAt = _sentAt = state.Now;
         _isDue = false;
     }
 
@@ -41,18 +41,18 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
     {
         // Under steady load replicas never reach the current log end, so lag is measured against an earlier sample.
         var held = peers.AckableByCopies();
-        if (held >= _chased.End)
+        if (held >= _catchUpTarget.End)
         {
-            _keptUpAt = held >= state.Log.LastIndex ? state.Now : _chased.Tick;
-            _chased = (state.Log.LastIndex, state.Now);
+            _caughtUpAt = held >= state.Log.LastIndex ? state.Now : _catchUpTarget.Tick;
+            _catchUpTarget = (state.Log.LastIndex, state.Now);
         }
 
         if (_end != state.Log.LastIndex) (_end, _grewAt) = (state.Log.LastIndex, state.Now);
 
         // Update witnesses before the group quiesces. In a busy group, update them often enough that retention does not trim their next entry.
-        _isDue = state.Now - _fedAt >= state.Options.InSyncTicks;
-        if (_isDue) _fedAt = state.Now;
-        _isDue |= state.Now - _grewAt >= PatienceTicks;
+        _isDue = state.Now - _sentAt >= state.Options.InSyncTicks;
+        if (_isDue) _sentAt = state.Now;
+        _isDue |= state.Now - _grewAt >= LagTicksMax;
     }
 
     /// <summary>
@@ -80,7 +80,7 @@ internal sealed class WitnessReplication(ReplicaState state, PeerSet peers)
         }
 
         // A new or refilling witness catches up without delay.
-        var isFilled = !witness.IsVoter || witness.IsUnderSuspicion || witness.SaysItIsSuspect || witness.HasLostTail;
+        var isFilled = !witness.IsVoter || witness.IsUnderSuspicion || witness.ReportsSuspect || witness.HasLostTail;
         return _isDue || isFilled ? state.CommitIndex : witness.Match;
     }
 }

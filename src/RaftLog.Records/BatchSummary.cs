@@ -38,7 +38,7 @@ public readonly record struct BatchSummary
 
     /// <summary>
     /// The index of the first rejected record, for <c>record_errors</c>; -1 if no single record is at fault.
-    /// <see cref="BatchValidator.ListRefusals"/> finds the other rejected records.
+    /// <see cref="BatchValidator.ListRejections"/> finds the other rejected records.
     /// </summary>
     public int FaultyRecordIndex { get; init; }
 

@@ -30,12 +30,12 @@ public static class BatchValidator
         result = CheckHeader(header, rules);
         if (result != BatchValidationResult.Valid) return result;
 
-        if (!IsReadByAll(header.Codec, records[RecordBatchHeader.Bytes..])) return BatchValidationResult.CompressionInvalid;
+        if (!IsJavaCompatible(header.Codec, records[RecordBatchHeader.Bytes..])) return BatchValidationResult.CompressionInvalid;
 
         var scanner = new RecordScanner(records, rules.DecompressedBytesMax);
         try
         {
-            result = Walk(ref scanner, header, rules, out summary);
+            result = ScanRecords(ref scanner, header, rules, out summary);
             summary = summary with { DecompressedBytes = scanner.DecompressedBytes };
             return result;
         }
@@ -52,19 +52,19 @@ public static class BatchValidator
     /// <param name="rules">The same rules.</param>
     /// <param name="namedMax">The maximum number of records to list.</param>
     /// <param name="count">The total number of invalid records.</param>
-    public static IReadOnlyList<RecordRefusal> ListRefusals(ReadOnlySpan<byte> records, in BatchValidationRules rules, int namedMax, out int count)
+    public static IReadOnlyList<RecordRejection> ListRejections(ReadOnlySpan<byte> records, in BatchValidationRules rules, int namedMax, out int count)
     {
         count = 0;
-        var refusals = new List<RecordRefusal>();
-        var judge = new RecordValidator(new RecordBatchHeader(records), rules);
+        var rejections = new List<RecordRejection>();
+        var validator = new RecordValidator(new RecordBatchHeader(records), rules);
         var scanner = new RecordScanner(records, rules.DecompressedBytesMax);
         try
         {
             for (var index = 0; scanner.MoveNext(); index++)
             {
-                var reason = judge.Judge(scanner, index, out var timestamp);
+                var reason = validator.CheckRecord(scanner, index, out var timestamp);
                 if (reason == BatchValidationResult.Valid || ++count > namedMax) continue;
-                refusals.Add(new RecordRefusal(index, reason, reason == BatchValidationResult.OffsetDeltaNotSequential ? scanner.OffsetDelta : timestamp));
+                rejections.Add(new RecordRejection(index, reason, reason == BatchValidationResult.OffsetDeltaNotSequential ? scanner.OffsetDelta : timestamp));
             }
         }
         finally
@@ -72,7 +72,7 @@ public static class BatchValidator
             scanner.Dispose();
         }
 
-        return refusals;
+        return rejections;
     }
 
     private static BatchValidationResult CheckFrame(ReadOnlySpan<byte> records, in BatchValidationRules rules)
@@ -116,25 +116,25 @@ public static class BatchValidator
     /// <summary>
     /// Rejects data that RaftLog can decode but Kafka's Java client cannot. A Java consumer would stall permanently at such a batch.
     /// </summary>
-    private static bool IsReadByAll(CompressionCodec codec, ReadOnlySpan<byte> block) => codec switch
+    private static bool IsJavaCompatible(CompressionCodec codec, ReadOnlySpan<byte> block) => codec switch
     {
-        CompressionCodec.Lz4 => Lz4Framing.IsReadByAll(block),
-        CompressionCodec.Snappy => SnappyBlock.IsReadByAll(block),
+        CompressionCodec.Lz4 => Lz4Framing.IsJavaCompatible(block),
+        CompressionCodec.Snappy => SnappyBlock.IsJavaCompatible(block),
         _ => true,
     };
 
-    private static BatchValidationResult Walk(
+    private static BatchValidationResult ScanRecords(
         ref RecordScanner records, RecordBatchHeader header, in BatchValidationRules rules, out BatchSummary summary)
     {
-        var judge = new RecordValidator(header, rules);
+        var validator = new RecordValidator(header, rules);
         var checkTimestamps = rules.TimestampType == TimestampType.CreateTime;
         var maxTimestamp = RecordBatchHeader.NoTimestamp;
         var maxTimestampAt = 0;
         var index = 0;
         while (records.MoveNext())
         {
-            var result = judge.Judge(records, index, out var timestamp);
-            if (result != BatchValidationResult.Valid) return Refuse(result, index, out summary);
+            var result = validator.CheckRecord(records, index, out var timestamp);
+            if (result != BatchValidationResult.Valid) return Reject(result, index, out summary);
             if (timestamp > maxTimestamp)
             {
                 maxTimestamp = timestamp;
@@ -144,7 +144,7 @@ public static class BatchValidator
             index++;
         }
 
-        if (records.Fault != RecordFault.None) return Refuse(ResultOf(records.Fault), -1, out summary);
+        if (records.Fault != RecordFault.None) return Reject(ResultOf(records.Fault), -1, out summary);
         summary = new BatchSummary
         {
             RecordsCount = header.RecordsCount,
@@ -169,7 +169,7 @@ public static class BatchValidator
         _ => BatchValidationResult.RecordMalformed,
     };
 
-    private static BatchValidationResult Refuse(BatchValidationResult result, int index, out BatchSummary summary)
+    private static BatchValidationResult Reject(BatchValidationResult result, int index, out BatchSummary summary)
     {
         summary = new BatchSummary { FaultyRecordIndex = index };
         return result;
@@ -184,7 +184,7 @@ public static class BatchValidator
         private readonly bool _requireKeys = rules.RequireKeys;
 
         [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        public BatchValidationResult Judge(in RecordScanner record, int index, out long timestamp)
+        public BatchValidationResult CheckRecord(in RecordScanner record, int index, out long timestamp)
         {
             var delta = record.TimestampDelta;
             timestamp = unchecked(_baseTimestamp + delta);

@@ -67,7 +67,7 @@ internal ref struct RecordScanner
         if (length > _window.Length - _at && !TryBuffer(length))
         {
             if (Fault != RecordFault.None) return false;
-            return _sourceEnded ? Fail(RecordFault.Truncated) : WalkInPieces(length);
+            return _sourceEnded ? Fail(RecordFault.Truncated) : ScanAcrossWindows(length);
         }
 
         var fault = RecordLayout.Parse(_window.Slice(_at, length), out var record);
@@ -132,19 +132,19 @@ internal ref struct RecordScanner
     }
 
     /// <summary>Scans a record that is larger than the scratch buffer, skipping its keys and values.</summary>
-    private bool WalkInPieces(int length)
+    private bool ScanAcrossWindows(int length)
     {
         var left = length;
-        if (!Pass(ref left, 1) || !Read(ref left, VarInt.Int64BytesMax, out var timestampDelta)) return false;
+        if (!SkipBytes(ref left, 1) || !Read(ref left, VarInt.Int64BytesMax, out var timestampDelta)) return false;
         if (!Read(ref left, VarInt.Int32BytesMax, out var offsetDelta)) return false;
-        if (!Read(ref left, VarInt.Int32BytesMax, out var keyLength) || !PassField(ref left, keyLength, -1)) return false;
-        if (!Read(ref left, VarInt.Int32BytesMax, out var valueLength) || !PassField(ref left, valueLength, -1)) return false;
+        if (!Read(ref left, VarInt.Int32BytesMax, out var keyLength) || !SkipField(ref left, keyLength, -1)) return false;
+        if (!Read(ref left, VarInt.Int32BytesMax, out var valueLength) || !SkipField(ref left, valueLength, -1)) return false;
         if (!Read(ref left, VarInt.Int32BytesMax, out var headersCount)) return false;
         if (headersCount < 0 || headersCount > left / 2) return Fail(RecordFault.FieldInvalid);
         for (var i = 0L; i < headersCount; i++)
         {
-            if (!Read(ref left, VarInt.Int32BytesMax, out var headerKeyLength) || !PassField(ref left, headerKeyLength, 0)) return false;
-            if (!Read(ref left, VarInt.Int32BytesMax, out var headerValueLength) || !PassField(ref left, headerValueLength, -1)) return false;
+            if (!Read(ref left, VarInt.Int32BytesMax, out var headerKeyLength) || !SkipField(ref left, headerKeyLength, 0)) return false;
+            if (!Read(ref left, VarInt.Int32BytesMax, out var headerValueLength) || !SkipField(ref left, headerValueLength, -1)) return false;
         }
 
         if (left != 0) return Fail(RecordFault.LengthMismatch);
@@ -180,13 +180,13 @@ internal ref struct RecordScanner
         return true;
     }
 
-    private bool PassField(ref int left, long length, int lengthMin)
+    private bool SkipField(ref int left, long length, int lengthMin)
     {
         if (length < lengthMin || length > left) return Fail(RecordFault.FieldInvalid);
-        return length <= 0 || Pass(ref left, (int)length);
+        return length <= 0 || SkipBytes(ref left, (int)length);
     }
 
-    private bool Pass(ref int left, int bytes)
+    private bool SkipBytes(ref int left, int bytes)
     {
         left -= bytes;
         while (true)

@@ -8,7 +8,7 @@ namespace RaftLog.Replication;
 internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeSpan settlingTime)
 {
     /// <summary>The threshold for a large forward jump, and also the minimum settling time after such a jump.</summary>
-    private static readonly TimeSpan Leap = TimeSpan.FromDays(1);
+    private static readonly TimeSpan LargeJump = TimeSpan.FromDays(1);
 
     private Reading _trusted = Reading.Of(time);
 
@@ -20,18 +20,18 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
 
     /// <summary>The time for which the clock must run steadily after the last jump.</summary>
     internal TimeSpan SettlingTime =>
-        _jumped is { } jumped && _trusted.Deviation(time, jumped) > Leap && settlingTime < Leap ? Leap : settlingTime;
+        _jumped is { } jumped && _trusted.Deviation(time, jumped) > LargeJump && settlingTime < LargeJump ? LargeJump : settlingTime;
 
     /// <summary>Samples both clocks. Returns true if the wall clock is trusted.</summary>
     internal bool Observe()
     {
-        if (IsEven(_trusted))
+        if (IsStable(_trusted))
         {
             _jumped = null;
             return true;
         }
 
-        if (_jumped is not { } jumped || !IsEven(jumped))
+        if (_jumped is not { } jumped || !IsStable(jumped))
         {
             _jumped = Reading.Of(time);
             return false;
@@ -42,7 +42,7 @@ internal sealed class ClockGuard(TimeProvider time, TimeSpan deviationMax, TimeS
         return true;
     }
 
-    private bool IsEven(in Reading since) => since.Deviation(time).Duration() <= deviationMax;
+    private bool IsStable(in Reading since) => since.Deviation(time).Duration() <= deviationMax;
 
     /// <summary>Both clocks at one moment.</summary>
     private readonly record struct Reading(DateTimeOffset Date, long Timestamp)

@@ -9,18 +9,18 @@ namespace RaftLog.Replication;
 /// </summary>
 /// <param name="environment">Provides the data directory and the state journal.</param>
 /// <param name="logger">Logs failures.</param>
-/// <param name="someAreGone">Called on an I/O thread after replicas have been removed.</param>
-internal sealed class Deletions(ReplicationEnvironment environment, ILogger logger, Action someAreGone)
+/// <param name="onDeleted">Called on an I/O thread after replicas have been removed.</param>
+internal sealed class Deletions(ReplicationEnvironment environment, ILogger logger, Action onDeleted)
 {
     /// <summary>The number of partition directories renamed per job. They share fsyncs, and a job occupies the disk for a few milliseconds.</summary>
-    private const int DeletionsAtATime = 32;
+    private const int BatchSize = 32;
 
     // A deletion job holds this lock for its whole run.
     private readonly Lock _deletingGate = new();
-    private readonly Lock _leavingGate = new();
-    private readonly Queue<PendingReplicaDeletion> _leaving = new();
-    private readonly List<PendingReplicaDeletion> _failedToLeave = [];
-    private readonly HashSet<RaftGroupId> _leavingIds = [];
+    private readonly Lock _pendingGate = new();
+    private readonly Queue<PendingReplicaDeletion> _pending = new();
+    private readonly List<PendingReplicaDeletion> _failed = [];
+    private readonly HashSet<RaftGroupId> _pendingIds = [];
     private bool _isDeleting;
     private bool _isStopped;
 
@@ -29,46 +29,46 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
     {
         get
         {
-            lock (_leavingGate) return _leavingIds.Count;
+            lock (_pendingGate) return _pendingIds.Count;
         }
     }
 
-    /// <summary>Stops a replica and queues its files for <see cref="GoOn"/>. Ignores a replica that is already queued.</summary>
+    /// <summary>Stops a replica and queues its files for <see cref="ScheduleBatch"/>. Ignores a replica that is already queued.</summary>
     internal void Add(PendingReplicaDeletion replica)
     {
-        lock (_leavingGate)
+        lock (_pendingGate)
         {
-            if (!_leavingIds.Add(replica.Id)) return;
-            _leaving.Enqueue(replica);
+            if (!_pendingIds.Add(replica.Id)) return;
+            _pending.Enqueue(replica);
         }
 
-        replica.End();
+        replica.StopReplica();
     }
 
     /// <summary>Requeues failed deletions and resumes deleting.</summary>
     internal void Retry()
     {
-        lock (_leavingGate)
+        lock (_pendingGate)
         {
-            foreach (var replica in _failedToLeave) _leaving.Enqueue(replica);
-            _failedToLeave.Clear();
+            foreach (var replica in _failed) _pending.Enqueue(replica);
+            _failed.Clear();
         }
 
-        GoOn();
+        ScheduleBatch();
     }
 
     /// <summary>Starts a deletion job on an I/O thread, unless the queue is empty or a job is running.</summary>
-    internal void GoOn()
+    internal void ScheduleBatch()
     {
-        lock (_leavingGate)
+        lock (_pendingGate)
         {
-            if (_isDeleting || _leaving.Count == 0) return;
+            if (_isDeleting || _pending.Count == 0) return;
             _isDeleting = true;
         }
 
         // If the I/O queue is full, the next maintenance round retries.
-        if (environment.Io.TryRun(new DelegateIoJob(DeleteSome))) return;
-        lock (_leavingGate) _isDeleting = false;
+        if (environment.Io.TryRun(new DelegateIoJob(DeleteBatch))) return;
+        lock (_pendingGate) _isDeleting = false;
     }
 
     /// <summary>Waits for the running job and stops deleting. The remaining deletions resume at the next startup.</summary>
@@ -78,47 +78,47 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         {
             _isStopped = true;
             List<PendingReplicaDeletion> rest;
-            lock (_leavingGate)
+            lock (_pendingGate)
             {
-                rest = [.. _leaving, .. _failedToLeave];
-                _leaving.Clear();
-                _failedToLeave.Clear();
+                rest = [.. _pending, .. _failed];
+                _pending.Clear();
+                _failed.Clear();
             }
 
-            foreach (var replica in rest) Succeeds(replica, [], replica.CloseFiles);
+            foreach (var replica in rest) TryStep(replica, [], replica.CloseFiles);
         }
     }
 
-    private void DeleteSome()
+    private void DeleteBatch()
     {
-        List<PendingReplicaDeletion> gone;
+        List<PendingReplicaDeletion> deleted;
         lock (_deletingGate)
         {
             if (_isStopped) return;
-            var some = new List<PendingReplicaDeletion>(DeletionsAtATime);
-            lock (_leavingGate)
+            var batch = new List<PendingReplicaDeletion>(BatchSize);
+            lock (_pendingGate)
             {
-                while (some.Count < DeletionsAtATime && _leaving.TryDequeue(out var next)) some.Add(next);
+                while (batch.Count < BatchSize && _pending.TryDequeue(out var next)) batch.Add(next);
             }
 
-            gone = ThrowAway(some);
-            lock (_leavingGate)
+            deleted = DeleteFiles(batch);
+            lock (_pendingGate)
             {
-                foreach (var replica in gone) _leavingIds.Remove(replica.Id);
-                _failedToLeave.AddRange(some.Except(gone));
+                foreach (var replica in deleted) _pendingIds.Remove(replica.Id);
+                _failed.AddRange(batch.Except(deleted));
                 _isDeleting = false;
             }
         }
 
-        if (gone.Count > 0) someAreGone();
-        GoOn();
+        if (deleted.Count > 0) onDeleted();
+        ScheduleBatch();
     }
 
     /// <summary>Removes as many replicas as possible and returns them. One failure does not block the others.</summary>
-    private List<PendingReplicaDeletion> ThrowAway(List<PendingReplicaDeletion> replicas)
+    private List<PendingReplicaDeletion> DeleteFiles(List<PendingReplicaDeletion> replicas)
     {
         var failures = new List<(PendingReplicaDeletion Replica, Exception Exception)>();
-        var closed = replicas.FindAll(replica => Succeeds(replica, failures, () =>
+        var closed = replicas.FindAll(replica => TryStep(replica, failures, () =>
         {
             replica.CloseFiles();
             environment.Checkpoint?.Forget(replica.Id, LogIndex.Zero);
@@ -126,15 +126,15 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
 
         // Move the directories together to share fsyncs. If that fails, move them one by one to isolate the failure.
         var moved = closed;
-        if (closed.Count > 0 && !Succeeds(closed[0], [], () => environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])))
-            moved = closed.FindAll(replica => Succeeds(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory)));
-        var gone = moved.FindAll(replica => Succeeds(replica, failures, () => environment.Journal.Delete(replica.Id)));
-        ReportNew(failures);
-        return gone;
+        if (closed.Count > 0 && !TryStep(closed[0], [], () => environment.Directory.MoveToTrash([.. closed.Select(static replica => replica.Directory)])))
+            moved = closed.FindAll(replica => TryStep(replica, failures, () => environment.Directory.MoveToTrash(replica.Directory)));
+        var deleted = moved.FindAll(replica => TryStep(replica, failures, () => environment.Journal.Delete(replica.Id)));
+        LogNewFailures(failures);
+        return deleted;
     }
 
     /// <summary>Logs each replica's failure only once, although it is retried every second.</summary>
-    private void ReportNew(List<(PendingReplicaDeletion Replica, Exception Exception)> failures)
+    private void LogNewFailures(List<(PendingReplicaDeletion Replica, Exception Exception)> failures)
     {
         var unreported = failures.FindAll(static failure => !failure.Replica.IsReported);
         if (unreported.Count == 0) return;
@@ -142,7 +142,7 @@ internal sealed class Deletions(ReplicationEnvironment environment, ILogger logg
         Log.DeletionFailed(logger, unreported.Count, unreported[0].Replica.Directory, unreported[0].Exception);
     }
 
-    private static bool Succeeds(PendingReplicaDeletion replica, List<(PendingReplicaDeletion Replica, Exception Exception)> failures, Action step)
+    private static bool TryStep(PendingReplicaDeletion replica, List<(PendingReplicaDeletion Replica, Exception Exception)> failures, Action step)
     {
         try
         {

@@ -20,9 +20,9 @@ internal sealed class ExcludedReplicas(ReplicationEnvironment environment)
     /// <param name="open">The replica, already unregistered from the host; null if it is not open.</param>
     /// <param name="directory">The replica's directory.</param>
     /// <param name="reportedIn">The term of the leader that reported the removal.</param>
-    internal void ThrowOut(RaftGroupId key, RaftReplica? open, string directory, Term reportedIn)
+    internal void DeleteReplica(RaftGroupId key, RaftReplica? open, string directory, Term reportedIn)
     {
-        open?.Close(keepsState: false);
+        open?.Close(savesState: false);
         RecordLossOfLog(key);
         environment.Checkpoint?.Forget(key, LogIndex.Zero);
         environment.Directory.MoveToTrash(directory);

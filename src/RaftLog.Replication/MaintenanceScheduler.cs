@@ -34,7 +34,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         _lastRetention = services.Calendar.GetTimestamp();
         _lastCheckpoint = environment.Time.GetTimestamp();
         var interval = environment.Options.MaintenanceInterval;
-        _timer = environment.Time.CreateTimer(static care => ((MaintenanceScheduler)care!).StartRound(), this, interval, interval);
+        _timer = environment.Time.CreateTimer(static scheduler => ((MaintenanceScheduler)scheduler!).StartRound(), this, interval, interval);
     }
 
     public void Dispose() => _timer.Dispose();
@@ -56,7 +56,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     internal Task RunAsync()
     {
         var done = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var isTaken = _environment.Io.TryRun(new DelegateIoJob(() =>
+        var isQueued = _environment.Io.TryRun(new DelegateIoJob(() =>
         {
             var retention = Task.CompletedTask;
             try
@@ -68,7 +68,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
                 done.TrySetResult(retention);
             }
         }));
-        return isTaken ? done.Task.Unwrap() : Task.CompletedTask;
+        return isQueued ? done.Task.Unwrap() : Task.CompletedTask;
     }
 
     /// <summary>Runs retention on all partitions. Completes when the trims are committed.</summary>
@@ -78,12 +78,12 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
     {
         lock (_round)
         {
-            WatchSpace();
-            WatchClock();
+            CheckDiskSpace();
+            CheckClock();
             _host.TickLogs(_services.Calendar.GetUtcNow().ToUnixTimeMilliseconds());
             _host.CountProducers();
             WriteCheckpointWhenDue();
-            _host.ReopenWhatIsDue();
+            _host.ScheduleDueReopens();
             _host.RetryDeletions();
             _host.Cleaner.RunMaintenance();
             var sinceRetention = _services.Calendar.GetElapsedTime(_lastRetention);
@@ -116,7 +116,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         }
     }
 
-    private void WatchSpace()
+    private void CheckDiskSpace()
     {
         DiskSpace space;
         try
@@ -130,14 +130,14 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         }
 
         // The reserve is refilled before produces resume, but leaves some space for committed offsets.
-        var freeMin = _space.RefuseBelow(space.Total);
+        var freeMin = _space.RejectBelow(space.Total);
         space = space with { Free = space.Free - _environment.Directory.Reserve.Refill(space.Free - (freeMin / 2)) };
         _services.SetDiskHeadroom(space.Free - freeMin);
         _host.Space = space;
         if (_space.Observe(space))
         {
-            _services.RefusesWrites = !_space.AcceptsProduces;
-            if (_services.RefusesWrites) _host.ReconsiderLeading();
+            _services.RejectsWrites = !_space.AcceptsProduces;
+            if (_services.RejectsWrites) _host.ReconsiderLeading();
             if (_space.AcceptsProduces) Log.DiskReserveRestored(_logger, space.Free);
             else Log.DiskReserveReached(_logger, space.Free, freeMin);
         }
@@ -146,7 +146,7 @@ internal sealed class MaintenanceScheduler : IIoJob, IDisposable
         if (space.Free >= freeMin / 4) _host.RetryAfterDiskFull();
     }
 
-    private void WatchClock()
+    private void CheckClock()
     {
         var deviation = _clock.Deviation;
         var isTrusted = _clock.Observe();

@@ -58,7 +58,7 @@ public sealed class OfflineReplica : IDisposable
     {
         ArgumentNullException.ThrowIfNull(state);
         var log = _recovered.Log;
-        if (log.Damage is { } damage) throw new LogCorruptException(damage);
+        if (log.Corruption is { } corruption) throw new LogCorruptException(corruption);
         new StateReplay(log, state).RestoreAtOpen(_recovered.LatestSnapshot, corrupt: []);
         var appendedMs = 0L;
         if (log.LastIndex >= log.FirstIndex) log.Replay(log.LastIndex, (in entry, _) => appendedMs = entry.AppendTimeMs);

@@ -8,7 +8,7 @@ namespace RaftLog.Replication;
 [SuppressMessage("Design", "CA1001", Justification = "CloseFiles disposes the event, and runs for every deleted replica.")]
 internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, RaftReplica? replica)
 {
-    private readonly ManualResetEventSlim _isOver = new(replica is null);
+    private readonly ManualResetEventSlim _stopped = new(replica is null);
     private bool _isClosed;
 
     internal RaftGroupId Id => id;
@@ -19,15 +19,15 @@ internal sealed class PendingReplicaDeletion(RaftGroupId id, string directory, R
     internal bool IsReported { get; set; }
 
     /// <summary>Stops the replica on its pump, which may run on this thread.</summary>
-    internal void End() => replica?.Post(new CloseOperation(_isOver, keepsState: false));
+    internal void StopReplica() => replica?.Post(new CloseOperation(_stopped, savesState: false));
 
     /// <summary>Waits for the pump to stop appending, then closes the files. Idempotent.</summary>
     internal void CloseFiles()
     {
         if (_isClosed) return;
-        _isOver.Wait();
+        _stopped.Wait();
         replica?.Store.Discard();
-        _isOver.Dispose();
+        _stopped.Dispose();
         _isClosed = true;
     }
 }

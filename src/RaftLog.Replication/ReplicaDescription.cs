@@ -13,7 +13,7 @@ public sealed record ReplicaDescription(Member Self)
     public bool IsLeader { get; init; }
 
     /// <summary>True if the replica's files are unusable. The other properties are then meaningless.</summary>
-    public bool IsDamaged { get; init; }
+    public bool IsCorrupt { get; init; }
 
     /// <summary>True if the replica is closed, and does not vote, until the survivor of an unclean election becomes leader.</summary>
     public bool IsClosed { get; init; }
@@ -48,8 +48,8 @@ public sealed record ReplicaDescription(Member Self)
         var node = replica.Node;
         return new ReplicaDescription(new Member(node.SelfId, node.ReplicaUuid))
         {
-            IsLeader = replica.Members.LeadsLivingMajority,
-            IsDamaged = replica.Health >= PartitionHealth.Failed,
+            IsLeader = replica.Members.IsLeaderWithLiveQuorum,
+            IsCorrupt = replica.Health >= ReplicaHealth.Failed,
             IsSuspect = node.IsSuspect,
             IsRefilling = node.IsRefilling,
             HasMissedConfiguration = node.HasMissedConfiguration,

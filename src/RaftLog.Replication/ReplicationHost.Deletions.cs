@@ -16,7 +16,7 @@ public sealed partial class ReplicationHost
     public event Action? PartitionsDeleted;
 
     /// <summary>The number of deleted replicas whose files have not been removed yet.</summary>
-    public int LeavingCount => _deletions.Count;
+    public int PendingDeletionCount => _deletions.Count;
 
     /// <summary>Deletes one partition, see <see cref="DeletePartitions"/>.</summary>
     public void DeletePartition(RaftGroupId id)
@@ -33,15 +33,15 @@ public sealed partial class ReplicationHost
         ArgumentNullException.ThrowIfNull(partitions);
         foreach (var (id, name) in partitions)
         {
-            var witness = _witnesses.TakeOut(id);
+            var witness = _witnesses.Detach(id);
             if (witness is not null || _environment.Journal.TryGet(id.ForWitness, out _))
                 _deletions.Add(new PendingReplicaDeletion(id.ForWitness, ReplicaFolders.OfWitness(name, id), witness));
-            var open = TakeOut(id);
+            var open = Detach(id);
             if (open is null && !_environment.Journal.TryGet(id, out _)) continue;
             _deletions.Add(new PendingReplicaDeletion(id, ReplicaFolders.Of(name, id), open?.Replica));
         }
 
-        _deletions.GoOn();
+        _deletions.ScheduleBatch();
     }
 
     /// <summary>Resumes pending deletions and retries failed deletions.</summary>
@@ -49,11 +49,11 @@ public sealed partial class ReplicationHost
 
     private void ReportDeletions()
     {
-        PurgeTrashSoon();
+        ScheduleTrashPurge();
         PartitionsDeleted?.Invoke();
     }
 
-    internal Partition? TakeOut(RaftGroupId id)
+    internal Partition? Detach(RaftGroupId id)
     {
         lock (_replaceLock)
         {

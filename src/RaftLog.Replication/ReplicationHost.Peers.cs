@@ -12,27 +12,27 @@ public sealed partial class ReplicationHost
     public void SetPeers(IReadOnlyCollection<NodeId> peers)
     {
         ArgumentNullException.ThrowIfNull(peers);
-        _watch.SetPeers(peers.Where(peer => peer != _environment.Directory.NodeId));
+        _liveness.SetPeers(peers.Where(peer => peer != _environment.Directory.NodeId));
     }
 
     /// <summary>Handles a node heartbeat. Thread-safe.</summary>
-    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => _watch.Heard(from, incarnation, digest);
+    public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => _liveness.OnHeartbeat(from, incarnation, digest);
 
     /// <summary>Handles a message of the quiescence protocol. Thread-safe.</summary>
-    public void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         // If both a full replica and a witness are open, at most one is a member; the other ignores the message.
-        if (Find(tie.Group) is { } copy) Take(copy, from, incarnation, step, tie);
-        if (_witnesses.Find(tie.Group) is { } witness) Take(witness, from, incarnation, step, tie);
+        if (Find(tie.Group) is { } copy) DeliverQuiesceStep(copy, from, incarnation, step, tie);
+        if (_witnesses.Find(tie.Group) is { } witness) DeliverQuiesceStep(witness, from, incarnation, step, tie);
     }
 
-    private static void Take(RaftReplica group, NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    private static void DeliverQuiesceStep(RaftReplica group, NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         switch (step)
         {
-            case QuiesceStep.Offer: group.Sleep.Offered(from, incarnation, tie); break;
-            case QuiesceStep.Agreed: group.Sleep.Agreed(from, tie); break;
-            case QuiesceStep.Woke: group.Sleep.FollowerWoke(tie); break;
+            case QuiesceStep.Offer: group.Quiescence.Offered(from, incarnation, tie); break;
+            case QuiesceStep.Agreed: group.Quiescence.Agreed(from, tie); break;
+            case QuiesceStep.Woke: group.Quiescence.FollowerWoke(tie); break;
             default: break; // Ignore a step from a later version; the group stays awake.
         }
     }
@@ -43,7 +43,7 @@ public sealed partial class ReplicationHost
     /// </summary>
     public void PeerUnreachable(NodeId peer)
     {
-        _watch.ConnectionBroke(peer);
+        _liveness.OnConnectionLost(peer);
         var groups = Array.Empty<RaftReplica>();
         var count = _services.Awake.CopyTo(ref groups);
         for (var i = 0; i < count; i++) groups[i].PeerUnreachable(peer);
@@ -89,7 +89,7 @@ public sealed partial class ReplicationHost
         if (Interlocked.Exchange(ref _isTicking, 1) != 0) return;
         try
         {
-            _watch.Tick();
+            _liveness.Tick();
             var count = _services.Awake.CopyTo(ref _ticked);
             for (var i = 0; i < count; i++) _ticked[i].Tick();
             Array.Clear(_ticked, 0, count);
@@ -103,7 +103,7 @@ public sealed partial class ReplicationHost
 
     private void CompleteDrains()
     {
-        var left = CountLedWithOthers();
+        var left = CountLeadersWithPeers();
         lock (_drainGate)
         {
             foreach (var drain in _drains)
@@ -116,9 +116,9 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Excludes single-replica groups, whose leadership cannot be transferred.</summary>
-    private int CountLedWithOthers() => AllReplicas().Count(group => group.IsLedWithOthers);
+    private int CountLeadersWithPeers() => AllReplicas().Count(group => group.IsLeaderWithPeers);
 
-    private void TellLeadersOfLiveness()
+    private void OnLivenessChanged()
     {
         foreach (var (_, partition) in _partitions)
         {
@@ -127,9 +127,9 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>The lost broker's followers start elections. Local leaders, even if quiesced, mark that broker's replicas as lost.</summary>
-    private void TellReplicasOfLoss(NodeId broker)
+    private void OnBrokerLost(NodeId broker)
     {
-        foreach (var replica in AllReplicas().Where(static replica => replica.IsLedWithOthers)) replica.Members.BrokerLost(broker);
+        foreach (var replica in AllReplicas().Where(static replica => replica.IsLeaderWithPeers)) replica.Members.BrokerLost(broker);
         var groups = Array.Empty<RaftReplica>();
         var count = _services.Awake.CopyTo(ref groups);
         for (var i = 0; i < count; i++) groups[i].Campaigns.BrokerLost(broker);

@@ -14,36 +14,36 @@ namespace RaftLog.Replication;
 /// </remarks>
 public sealed partial class ReplicationHost
 {
-    private readonly ConcurrentDictionary<RaftReplica, PendingReopen> _owed = new();
-    private readonly ReopenBackoff _pauses;
+    private readonly ConcurrentDictionary<RaftReplica, PendingReopen> _pendingReopens = new();
+    private readonly ReopenBackoff _reopenBackoff;
     private int _isReopening;
 
     /// <summary>Reopens the replicas that are due, in a separate I/O job because rewriting a segment is slow.</summary>
-    internal void ReopenWhatIsDue()
+    internal void ScheduleDueReopens()
     {
-        if (_owed.IsEmpty || Interlocked.Exchange(ref _isReopening, 1) != 0) return;
-        if (!_environment.Io.TryRun(new DelegateIoJob(ReopenOwed))) Volatile.Write(ref _isReopening, 0);
+        if (_pendingReopens.IsEmpty || Interlocked.Exchange(ref _isReopening, 1) != 0) return;
+        if (!_environment.Io.TryRun(new DelegateIoJob(ReopenDue))) Volatile.Write(ref _isReopening, 0);
     }
 
-    private void RefillSoon(RaftReplica replica, LogCorruption damage)
+    private void ScheduleRefill(RaftReplica replica, LogCorruption corruption)
     {
-        if (!_environment.Io.TryRun(new DelegateIoJob(() => Reopen(replica, damage)))) _owed[replica] = new PendingReopen(damage, 0);
+        if (!_environment.Io.TryRun(new DelegateIoJob(() => Reopen(replica, corruption)))) _pendingReopens[replica] = new PendingReopen(corruption, 0);
     }
 
     private void ReopenLater(RaftReplica replica)
     {
-        var pause = _pauses.Next(replica.Id);
-        var dueAt = _environment.Time.GetTimestamp() + (long)(pause.TotalSeconds * _environment.Time.TimestampFrequency);
-        _owed[replica] = new PendingReopen(Damage: null, dueAt);
+        var backoff = _reopenBackoff.Next(replica.Id);
+        var dueAt = _environment.Time.GetTimestamp() + (long)(backoff.TotalSeconds * _environment.Time.TimestampFrequency);
+        _pendingReopens[replica] = new PendingReopen(Corruption: null, dueAt);
     }
 
-    private void ReopenOwed()
+    private void ReopenDue()
     {
         try
         {
-            foreach (var (replica, owed) in _owed.OrderBy(static each => each.Key.Id.Partition))
+            foreach (var (replica, pending) in _pendingReopens.OrderBy(static each => each.Key.Id.Partition))
             {
-                if (owed.DueAt <= _environment.Time.GetTimestamp() && _owed.TryRemove(replica, out _)) Reopen(replica, owed.Damage);
+                if (pending.DueAt <= _environment.Time.GetTimestamp() && _pendingReopens.TryRemove(replica, out _)) Reopen(replica, pending.Corruption);
             }
         }
         finally
@@ -53,49 +53,49 @@ public sealed partial class ReplicationHost
     }
 
     /// <summary>Blocks.</summary>
-    private void Reopen(RaftReplica replica, LogCorruption? damage)
+    private void Reopen(RaftReplica replica, LogCorruption? corruption)
     {
         lock (_replaceLock)
         {
             if (_isStopped) return;
             try
             {
-                if (_partitions.TryGetValue(replica.Id, out var partition) && partition.Replica == replica) Replace(partition, damage);
-                else if (replica.IsWitness) _witnesses.Reopen(replica, damage);
-                else if (_stateMachineReplicas.TryGetValue(replica.Id, out var state) && state.Replica == replica) Replace(state, damage);
+                if (_partitions.TryGetValue(replica.Id, out var partition) && partition.Replica == replica) Replace(partition, corruption);
+                else if (replica.IsWitness) _witnesses.Reopen(replica, corruption);
+                else if (_stateMachineReplicas.TryGetValue(replica.Id, out var state) && state.Replica == replica) Replace(state, corruption);
             }
             catch (Exception e) when (e is StorageFailedException or StateJournalFailedException or DiskException or LogCorruptException)
             {
                 Log.ReopenFailed(_logger, replica.Name, e);
-                if (damage is null) ReopenLater(replica);
-                else _owed[replica] = new PendingReopen(damage, 0);
+                if (corruption is null) ReopenLater(replica);
+                else _pendingReopens[replica] = new PendingReopen(corruption, 0);
             }
         }
     }
 
-    private void Replace(Partition old, LogCorruption? damage)
+    private void Replace(Partition old, LogCorruption? corruption)
     {
         old.Replica.Store.Close();
         var recovery = new ReplicaRecovery(_environment, _logger)
         {
             Reported = old.Replica.Corruption.KnownMembers,
             ElectionFloor = old.Replica.Node.ElectionFloor,
-            Failed = damage is null ? old.Replica.Corruption.LastOpenLog : null,
+            Failed = corruption is null ? old.Replica.Corruption.LastOpenLog : null,
         };
-        var fresh = Open(recovery, old.Id, old.Name, old.InitialVoters, old.Settings, damage, out _);
+        var fresh = Open(recovery, old.Id, old.Name, old.InitialVoters, old.Settings, corruption, out _);
         fresh.Inherit(old);
         _partitions[old.Id] = fresh;
         _byName[old.Name] = fresh;
         fresh.Replica.Start();
     }
 
-    private void Replace(StateMachineReplica replica, LogCorruption? damage)
+    private void Replace(StateMachineReplica replica, LogCorruption? corruption)
     {
         replica.Replica.Store.Close();
-        replica.Replace(_reopenings[replica.Id](damage, damage is null ? replica.Replica.Corruption.LastOpenLog : null));
+        replica.Replace(_reopenings[replica.Id](corruption, corruption is null ? replica.Replica.Corruption.LastOpenLog : null));
     }
 
-    /// <param name="Damage">The corruption; null after a disk failure.</param>
+    /// <param name="Corruption">The corruption; null after a disk failure.</param>
     /// <param name="DueAt">A monotonic timestamp.</param>
-    private readonly record struct PendingReopen(LogCorruption? Damage, long DueAt);
+    private readonly record struct PendingReopen(LogCorruption? Corruption, long DueAt);
 }

@@ -37,10 +37,10 @@ public sealed partial class ReplicationHost
         lock (_replaceLock)
         {
             if (_witnesses.Find(id) is null && !_witnesses.ListLeftovers().Contains(id)) return false;
-            _excluded.ThrowOut(id.ForWitness, _witnesses.TakeOut(id), ReplicaFolders.OfWitness(name, id), reportedIn);
+            _excluded.DeleteReplica(id.ForWitness, _witnesses.Detach(id), ReplicaFolders.OfWitness(name, id), reportedIn);
         }
 
-        PurgeTrashSoon();
+        ScheduleTrashPurge();
         return true;
     }
 

@@ -29,7 +29,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, Func<LogCorruption?, PartitionLog?, RecoveredReplica>> _reopenings = new();
     private readonly ProducerLimits _producerLimits;
     private readonly ExcludedReplicas _excluded;
-    private readonly PeerLivenessMonitor _watch;
+    private readonly PeerLivenessMonitor _liveness;
     private readonly MaintenanceScheduler _maintenance;
     private readonly IDisposable _ticks;
     private readonly Lock _spaceLock = new();
@@ -50,11 +50,11 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     {
         ArgumentNullException.ThrowIfNull(environment);
         _environment = environment;
-        _pauses = new ReopenBackoff(environment.Time);
+        _reopenBackoff = new ReopenBackoff(environment.Time);
         _logger = environment.Loggers.CreateLogger("raft");
-        _watch = new PeerLivenessMonitor(environment.Transport, environment.Options, environment.Random);
-        _watch.LivenessChanged += TellLeadersOfLiveness;
-        _watch.BrokerLost += TellReplicasOfLoss;
+        _liveness = new PeerLivenessMonitor(environment.Transport, environment.Options, environment.Random);
+        _liveness.LivenessChanged += OnLivenessChanged;
+        _liveness.BrokerLost += OnBrokerLost;
         _partitionServices = new PartitionServices
         {
             Cleaner = new Cleaner(environment, () => Partitions, _logger),
@@ -62,11 +62,11 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         };
         _services = new ReplicationServices(environment.Options)
         {
-            Watch = _watch,
+            Liveness = _liveness,
             Observer = environment.Observer,
-            Refill = RefillSoon,
+            Refill = ScheduleRefill,
             ReopenLater = ReopenLater,
-            ReopenNow = replica => Reopen(replica, damage: null),
+            ReopenNow = replica => Reopen(replica, corruption: null),
             Directory = environment.Directory,
             CatchUpBytesPerTick = environment.Options.PerTick(environment.Options.CatchUpBytesPerSecond),
             Journal = environment.Journal,
@@ -81,12 +81,12 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _retentionInterval = environment.Options.RetentionInterval.Ticks;
         _producerLimits = new ProducerLimits((long)environment.Options.ProducerExpiration.TotalMilliseconds) { AbortedMax = environment.Options.AbortedTransactionsMax };
         Deadlines = new DeadlineWheel(environment.Time);
-        Doubt = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
+        Rollback = new RollbackState(environment.Journal, _replaceLock, AllReplicas);
         _excluded = new ExcludedReplicas(environment);
-        _witnesses = new Witnesses(environment, _services, Doubt, _logger);
+        _witnesses = new Witnesses(environment, _services, Rollback, _logger);
         _deletions = new Deletions(environment, _logger, ReportDeletions);
         _maintenance = new MaintenanceScheduler(this, environment, _services, _logger);
-        Survivors = new UncleanRecovery(this, environment, _replaceLock, _logger);
+        UncleanRecovery = new UncleanRecovery(this, environment, _replaceLock, _logger);
         _ticks = TickThread.Start(environment.Time, Tick, environment.Options.TickInterval);
     }
 
@@ -94,10 +94,10 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public DeadlineWheel Deadlines { get; }
 
     /// <summary>Marks replicas as suspect after a data directory rollback.</summary>
-    public RollbackState Doubt { get; }
+    public RollbackState Rollback { get; }
 
     /// <summary>Recovers partitions from one replica after a permanent loss of the majority.</summary>
-    public UncleanRecovery Survivors { get; }
+    public UncleanRecovery UncleanRecovery { get; }
 
     /// <summary>Compacts the logs.</summary>
     public Cleaner Cleaner => _partitionServices.Cleaner;
@@ -148,10 +148,10 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>The number of quiesced groups, which get no ticks and send no messages.</summary>
-    public int SleepingCount => _watch.SleepingCount;
+    public int QuiescedCount => _liveness.QuiescedCount;
 
     /// <summary>The number of locally led partitions that are being reassigned.</summary>
-    public int MovesUnderWay => _services.Moves;
+    public int ReassignmentsInProgress => _services.Reassignments;
 
     /// <summary>Each follower broker's total lag in entries for locally led partitions, as of the last tick.</summary>
     public IReadOnlyList<(NodeId Follower, long Entries)> FollowerLags => _partitionServices.Lags.List();
@@ -160,7 +160,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     public int AwakeCount => _services.Awake.Count;
 
     /// <summary>The other brokers whose heartbeats are current, sorted by id.</summary>
-    public IReadOnlyList<NodeId> AlivePeers => _watch.Alive;
+    public IReadOnlyList<NodeId> AlivePeers => _liveness.Alive;
 
     /// <summary>
     /// True once <see cref="Stop"/> has made all logs durable. Otherwise the clean-shutdown marker must not be written, because replicas that
@@ -185,7 +185,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     /// <param name="producerId">Negative for a non-idempotent producer, which is ignored.</param>
     /// <param name="producerEpoch">The producer epoch.</param>
     /// <param name="baseSequence">The batch's first sequence number.</param>
-    public void NoteRefusal(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
+    public void RecordRejection(RaftGroupId id, long producerId, short producerEpoch, int baseSequence) =>
         _partitionServices.Unopened.Add(id, producerId, producerEpoch, baseSequence);
 
     /// <summary>Opens this broker's replica of a partition, creating it if the journal has no record of it. Blocks.</summary>
@@ -204,31 +204,31 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         LogIndex? reportedIndex = null, LogPosition? electionFloor = null)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        var doubt = Doubt.Latest;
-        var recovery = new ReplicaRecovery(_environment, _logger) { DistrustsNew = Doubt.IsForgetful, Reported = ReportedMembers.Of(reported, reportedIndex), ElectionFloor = electionFloor };
-        var partition = Open(recovery, id, name, voters, settings, damage: null, out var isFirstOfNew);
+        var marker = Rollback.Latest;
+        var recovery = new ReplicaRecovery(_environment, _logger) { MarksNewAsSuspect = Rollback.MayHaveLostReplicas, Reported = ReportedMembers.Of(reported, reportedIndex), ElectionFloor = electionFloor };
+        var partition = Open(recovery, id, name, voters, settings, corruption: null, out var isInitialCandidate);
         Invariant.Check(_partitions.TryAdd(id, partition));
         _byName[name] = partition;
-        Doubt.CatchUp(partition.Replica, doubt);
-        partition.Replica.Start(isFirstOfNew);
+        Rollback.ApplyMissedMarker(partition.Replica, marker);
+        partition.Replica.Start(isInitialCandidate);
         return partition;
     }
 
     /// <summary>Opens the replica of a group whose log holds commands to <paramref name="state"/>. Blocks.</summary>
-    public StateMachineReplica OpenStateGroup(
+    public StateMachineReplica OpenStateMachine(
         RaftGroupId id, string directory, IReadOnlyList<Member> voters, IReplicatedState state, StateMachineReplicaSettings settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
         var options = new LogOptions { SegmentBytes = settings.SegmentBytes };
-        RecoveredReplica Reopen(LogCorruption? damage, PartitionLog? failed) =>
-            new ReplicaRecovery(_environment, _logger) { DistrustsNew = Doubt.IsForgetful, Failed = failed }.Open(id, directory, voters, options, state, acksFromMemory: false, damage);
-        var doubt = Doubt.Latest;
-        var recovered = Reopen(damage: null, failed: null);
-        var replica = new StateMachineReplica(id, ReplicaSettings.Of(_environment, acksFromMemory: false, isReadEverywhere: true), _services, recovered, state, settings.SegmentsKept);
+        RecoveredReplica Reopen(LogCorruption? corruption, PartitionLog? failed) =>
+            new ReplicaRecovery(_environment, _logger) { MarksNewAsSuspect = Rollback.MayHaveLostReplicas, Failed = failed }.Open(id, directory, voters, options, state, acksFromMemory: false, corruption);
+        var marker = Rollback.Latest;
+        var recovered = Reopen(corruption: null, failed: null);
+        var replica = new StateMachineReplica(id, ReplicaSettings.Of(_environment, acksFromMemory: false, announcesCommits: true), _services, recovered, state, settings.SegmentsKept);
         Invariant.Check(_stateMachineReplicas.TryAdd(id, replica));
         _reopenings[id] = Reopen;
-        Doubt.CatchUp(replica.Replica, doubt);
-        replica.Replica.Start(IsFirstOfNew(recovered, voters));
+        Rollback.ApplyMissedMarker(replica.Replica, marker);
+        replica.Replica.Start(IsInitialCandidate(recovered, voters));
         return replica;
     }
 
@@ -251,18 +251,18 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         ArgumentNullException.ThrowIfNull(partition);
         partition.Settings = settings;
         partition.Replica.Durability.Configure(settings.ToLogOptions(), !settings.SyncsBeforeAck);
-        partition.Compaction.Look(mayOrder: true);
+        partition.Compaction.Check(mayOrder: true);
     }
 
     /// <summary>
     /// Sets the total bytes per second that local leaders may send to lagging new replicas; null restores the configured value. Also applies to
     /// reassignments in progress. Thread-safe.
     /// </summary>
-    public void LimitCatchUp(long? bytesPerSecond) =>
+    public void ThrottleCatchUp(long? bytesPerSecond) =>
         _services.CatchUpBytesPerTick = _environment.Options.PerTick(bytesPerSecond ?? _environment.Options.CatchUpBytesPerSecond);
 
     /// <summary>Overrides the idle time after which producer state expires (<c>producer.id.expiration.ms</c>). Thread-safe.</summary>
-    public void ExpireProducersAfter(TimeSpan silence) => _producerLimits.ExpirationMs = (long)silence.TotalMilliseconds;
+    public void ExpireProducersAfter(TimeSpan expiration) => _producerLimits.ExpirationMs = (long)expiration.TotalMilliseconds;
 
     /// <summary>
     /// Closes a partition and moves its directory to the trash, because the leader reported a committed configuration without this replica. The
@@ -280,7 +280,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         if (!_partitions.TryGetValue(id, out var partition)) return false;
         var (index, isMember) = partition.Replica.Members.DescribeOwnAsync().GetAwaiter().GetResult();
         if (isMember && index > excludedAt) return false;
-        ThrowOut(id, reportedIn);
+        DeleteReplica(id, reportedIn);
         return true;
     }
 
@@ -294,7 +294,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         .Select(static r => r.Key)];
 
     /// <summary>Empties the trash in the background, including replicas left by an earlier process.</summary>
-    public void PurgeTrashSoon() => _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
+    public void ScheduleTrashPurge() => _environment.Io.TryRun(new DelegateIoJob(() => _environment.Directory.PurgeTrash()));
 
     /// <summary>Runs the periodic retention check on all partitions now. Completes when the trims are committed.</summary>
     public Task EnforceRetentionAsync() => _maintenance.EnforceRetentionAsync();
@@ -312,7 +312,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         _maintenance.Dispose();
         Cleaner.Stop();
         _deletions.Stop();
-        foreach (var drain in _drains) drain.Completion.TrySetResult(CountLedWithOthers());
+        foreach (var drain in _drains) drain.Completion.TrySetResult(CountLeadersWithPeers());
         if (_environment.Options.ClosesInParallel) Parallel.ForEach(AllReplicas(), CloseOne);
         else foreach (var replica in AllReplicas().OrderBy(replica => replica.Id.Partition)) CloseOne(replica);
         return checkpoints;
@@ -338,7 +338,7 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
     }
 
     /// <summary>Checks the broker-wide producer limit, above which partitions evict producers early.</summary>
-    internal void CountProducers() => _producerLimits.IsCrowded = Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
+    internal void CountProducers() => _producerLimits.IsOverBrokerLimit = Partitions.Sum(static partition => (long)partition.ProducerCount) > ProducerLimits.BrokerMax;
 
     /// <summary>Makes all leaders, even if quiesced, consider a transfer. Used when draining or when the disk is full.</summary>
     internal void ReconsiderLeading()
@@ -366,23 +366,23 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         foreach (var replica in StateMachineReplicas.Concat(_witnesses.All)) replica.Replica.Backlog.Retry();
     }
 
-    private void ThrowOut(RaftGroupId id, Term reportedIn)
+    private void DeleteReplica(RaftGroupId id, Term reportedIn)
     {
         lock (_replaceLock)
         {
-            if (TakeOut(id) is not { } partition) return;
-            _excluded.ThrowOut(id, partition.Replica, ReplicaFolders.Of(partition.Name, id), reportedIn);
+            if (Detach(id) is not { } partition) return;
+            _excluded.DeleteReplica(id, partition.Replica, ReplicaFolders.Of(partition.Name, id), reportedIn);
         }
 
-        PurgeTrashSoon();
+        ScheduleTrashPurge();
     }
 
     private Partition Open(
-        ReplicaRecovery recovery, RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, LogCorruption? damage, out bool isFirstOfNew)
+        ReplicaRecovery recovery, RaftGroupId id, TopicPartition name, IReadOnlyList<Member> voters, PartitionSettings settings, LogCorruption? corruption, out bool isInitialCandidate)
     {
         var state = new PartitionState(_producerLimits);
-        var recovered = recovery.Open(id, ReplicaFolders.Of(name, id), voters, settings.ToLogOptions(), state, !settings.SyncsBeforeAck, damage);
-        isFirstOfNew = IsFirstOfNew(recovered, voters);
+        var recovered = recovery.Open(id, ReplicaFolders.Of(name, id), voters, settings.ToLogOptions(), state, !settings.SyncsBeforeAck, corruption);
+        isInitialCandidate = IsInitialCandidate(recovered, voters);
         return new Partition(id, name, settings, ReplicaSettings.Of(_environment, !settings.SyncsBeforeAck), _services, _partitionServices, recovered, state, voters);
     }
 
@@ -391,9 +391,9 @@ public sealed partial class ReplicationHost : IPeerReceiver, IDisposable
         : _stateMachineReplicas.TryGetValue(id, out var replica) ? replica.Replica
         : null;
 
-    private bool IsFirstOfNew(RecoveredReplica recovered, IReadOnlyList<Member> voters) =>
+    private bool IsInitialCandidate(RecoveredReplica recovered, IReadOnlyList<Member> voters) =>
         voters[0].Node == _environment.Directory.NodeId
-        && !recovered.IsDamaged
+        && !recovered.IsCorrupt
         && recovered.Log.LastIndex == LogIndex.Zero
         && recovered.Restored.HardState.Term == Term.Zero
         && !recovered.Restored.IsRefilling;

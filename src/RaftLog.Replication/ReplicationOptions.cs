@@ -19,7 +19,7 @@ public sealed record ReplicationOptions
     /// The idle time after which a group quiesces: it gets no ticks and sends nothing until it is needed. <see cref="Timeout.InfiniteTimeSpan"/>
     /// keeps all groups awake.
     /// </summary>
-    public TimeSpan SleepAfter { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan QuiesceAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>A follower that has not caught up to the leader's log end for this long leaves the ISR (<c>replica.lag.time.max.ms</c>).</summary>
     public TimeSpan ReplicaLagMax { get; init; } = TimeSpan.FromSeconds(30);
@@ -37,7 +37,7 @@ public sealed record ReplicationOptions
     public TimeSpan PreferredLeaderDeferralMax { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The total bytes per second that local leaders may send to lagging new replicas; see <see cref="ReplicationHost.LimitCatchUp"/>.
+    /// The total bytes per second that local leaders may send to lagging new replicas; see <see cref="ReplicationHost.ThrottleCatchUp"/>.
     /// </summary>
     public long CatchUpBytesPerSecond { get; init; } = 100_000_000;
 
@@ -105,7 +105,7 @@ public sealed record ReplicationOptions
     internal int HeartbeatTicks => Math.Clamp((int)(Heartbeat / TickInterval), 1, ElectionTimeoutTicks - 1);
 
     /// <summary>After a broken connection, a broker is considered dead if it stays silent for two heartbeat intervals.</summary>
-    internal int BrokenSilenceTicks => Math.Min(2 * HeartbeatTicks, ElectionTimeoutTicks);
+    internal int DisconnectTimeoutTicks => Math.Min(2 * HeartbeatTicks, ElectionTimeoutTicks);
 
     /// <summary>The deviation of the wall clock from the monotonic clock above which age-based deletion is suspended.</summary>
     public TimeSpan ClockDeviationMax { get; init; } = TimeSpan.FromMinutes(10);

@@ -12,7 +12,7 @@ public sealed class RollbackState
     private readonly Lock _replaceLock;
     private readonly Func<IEnumerable<RaftReplica>> _replicas;
     private SuspectMarker? _latest;
-    private volatile bool _isForgetful;
+    private volatile bool _mayHaveLostReplicas;
 
     /// <param name="journal">Persists the suspect flags.</param>
     /// <param name="replaceLock">Held while a replica is closed and reopened.</param>
@@ -22,42 +22,42 @@ public sealed class RollbackState
 
     /// <summary>
     /// True while a replica without a journal record may have been lost in the rollback, and so must start as a suspect. Set by
-    /// <see cref="DistrustAllAsync"/>.
+    /// <see cref="MarkAllSuspectAsync"/>.
     /// </summary>
-    public bool IsForgetful
+    public bool MayHaveLostReplicas
     {
-        get => _isForgetful;
-        set => _isForgetful = value;
+        get => _mayHaveLostReplicas;
+        set => _mayHaveLostReplicas = value;
     }
 
-    /// <summary>The value to pass to <see cref="CatchUp"/>. Read it before reading the replica's journal record.</summary>
+    /// <summary>The value to pass to <see cref="ApplyMissedMarker"/>. Read it before reading the replica's journal record.</summary>
     internal SuspectMarker? Latest => Volatile.Read(ref _latest);
 
     /// <summary>Marks every replica that has peers as suspect, whether open or not. Completes when the flags are durable.</summary>
     /// <exception cref="StateJournalFailedException">The state journal no longer accepts writes.</exception>
-    public Task DistrustAllAsync()
+    public Task MarkAllSuspectAsync()
     {
-        IsForgetful = true;
-        var distrust = new SuspectMarker(_journal);
+        MayHaveLostReplicas = true;
+        var marker = new SuspectMarker(_journal);
         lock (_replaceLock)
         {
-            foreach (var (group, _) in _journal.ListReplicas()) distrust.PutOnRecord(group);
+            foreach (var (group, _) in _journal.ListReplicas()) marker.Persist(group);
 
             // The order matters: a replica that opens concurrently either reads the updated record, sees _latest, or is found by the loop below.
-            Volatile.Write(ref _latest, distrust);
-            foreach (var replica in _replicas()) distrust.Post(replica);
+            Volatile.Write(ref _latest, marker);
+            foreach (var replica in _replicas()) marker.Post(replica);
         }
 
-        distrust.Complete();
-        return distrust.OnRecord;
+        marker.Complete();
+        return marker.Persisted;
     }
 
     /// <summary>Marks a newly opened replica as suspect if a rollback was detected while it was opening.</summary>
     /// <param name="replica">The replica, which must already be registered with the host.</param>
     /// <param name="before">The value of <see cref="Latest"/> before the replica's journal record was read.</param>
-    internal void CatchUp(RaftReplica replica, SuspectMarker? before)
+    internal void ApplyMissedMarker(RaftReplica replica, SuspectMarker? before)
     {
-        var distrust = Latest;
-        if (distrust != before) distrust!.Post(replica);
+        var marker = Latest;
+        if (marker != before) marker!.Post(replica);
     }
 }

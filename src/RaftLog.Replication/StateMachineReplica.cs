@@ -20,7 +20,7 @@ public sealed class StateMachineReplica
     private readonly IReplicatedState _state;
     private readonly TaskCompletionSource _serving = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly long _keptSegmentsMax;
-    private Opening _opening;
+    private Incarnation _incarnation;
     private StateMachineReplicaStatus _status;
 
     internal StateMachineReplica(
@@ -28,8 +28,8 @@ public sealed class StateMachineReplica
     {
         Id = id;
         (_settings, _services, _state, _keptSegmentsMax) = (settings, services, state, keptSegmentsMax);
-        _opening = new Opening(this, recovered);
-        _status = _opening.Current();
+        _incarnation = new Incarnation(this, recovered);
+        _status = _incarnation.Current();
     }
 
     /// <summary>The group's id.</summary>
@@ -42,9 +42,9 @@ public sealed class StateMachineReplica
     public Task Serving => _serving.Task;
 
     /// <summary>The corruption in this replica's log, or null.</summary>
-    public LogCorruption? Damage => Replica.Store.Damage;
+    public LogCorruption? Corruption => Replica.Store.Corruption;
 
-    internal RaftReplica Replica => Volatile.Read(ref _opening).Replica;
+    internal RaftReplica Replica => Volatile.Read(ref _incarnation).Replica;
 
     /// <summary>Proposes a membership change on the leader. <c>Accepted</c> means that the change has started. Thread-safe.</summary>
     public Task<ProposeResult> ChangeConfigurationAsync(RaftConfigurationChange change) => Replica.Members.ChangeAsync(change);
@@ -63,28 +63,28 @@ public sealed class StateMachineReplica
     }
 
     /// <summary>Runs a command against the state machine, in submission order.</summary>
-    public void Submit(ReplicatedCommand decision) => Replica.Decisions.Submit(decision);
+    public void Submit(ReplicatedCommand command) => Replica.Commands.Submit(command);
 
     /// <summary>Returns the progress of each member; empty on a non-leader.</summary>
     public Task<IReadOnlyList<PeerProgress>> DescribeMembersAsync() => Replica.Members.DescribeAsync();
 
     /// <summary>Stops the replica and closes its log. Blocks, so it must not run on a pump.</summary>
-    public void Close() => Replica.Close(keepsState: false);
+    public void Close() => Replica.Close(savesState: false);
 
     /// <summary>Replaces the stopped replica with a reopened instance. Blocks, so it must not run on a pump.</summary>
     internal void Replace(RecoveredReplica recovered)
     {
-        var fresh = new Opening(this, recovered);
-        Volatile.Write(ref _opening, fresh);
+        var fresh = new Incarnation(this, recovered);
+        Volatile.Write(ref _incarnation, fresh);
         fresh.Replica.Start();
     }
 
     /// <summary>One opened instance of the replica.</summary>
-    private sealed class Opening : IReplicaListener
+    private sealed class Incarnation : IReplicaListener
     {
         private readonly StateMachineReplica _owner;
 
-        internal Opening(StateMachineReplica owner, RecoveredReplica recovered)
+        internal Incarnation(StateMachineReplica owner, RecoveredReplica recovered)
         {
             _owner = owner;
             Replica = new RaftReplica(owner.Id, owner._settings, owner._services, recovered, owner._state, this);
@@ -104,7 +104,7 @@ public sealed class StateMachineReplica
             // Published at the end of the round.
         }
 
-        bool IReplicaListener.MayRest => true;
+        bool IReplicaListener.MayQuiesce => true;
 
         bool IReplicaListener.NeedsTicks => false;
 
@@ -121,12 +121,12 @@ public sealed class StateMachineReplica
         void IReplicaListener.RoundEnded()
         {
             // A replaced instance must not publish its status.
-            if (Volatile.Read(ref _owner._opening) != this) return;
+            if (Volatile.Read(ref _owner._incarnation) != this) return;
             var current = Current();
             if (current != _owner._status) Volatile.Write(ref _owner._status, current);
             if (_owner._serving.Task.IsCompleted) return;
             if (current.CanServe) _owner._serving.TrySetResult();
-            else if (current.Health >= PartitionHealth.Failed) Replica.Defer(new ServingFailed(_owner, Replica));
+            else if (current.Health >= ReplicaHealth.Failed) Replica.Defer(new ServingFailed(_owner, Replica));
         }
 
         internal StateMachineReplicaStatus Current() => new(
@@ -162,6 +162,6 @@ public sealed class StateMachineReplica
     private sealed class ServingFailed(StateMachineReplica owner, RaftReplica replica) : IDeferred
     {
         public void Deliver() => owner._serving.TrySetException(new InvalidOperationException(
-            replica.Store.Damage is { } damage ? $"Its log is corrupt: {damage}." : $"Replica {replica.Id} stopped: {replica.Health}."));
+            replica.Store.Corruption is { } corruption ? $"Its log is corrupt: {corruption}." : $"Replica {replica.Id} stopped: {replica.Health}."));
     }
 }

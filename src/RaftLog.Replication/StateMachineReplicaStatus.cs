@@ -13,7 +13,7 @@ namespace RaftLog.Replication;
 /// <param name="LastIndex">The last appended index (inclusive).</param>
 /// <param name="Configuration">The voters and learners.</param>
 public sealed record StateMachineReplicaStatus(
-    PartitionHealth Health,
+    ReplicaHealth Health,
     bool CanServe,
     NodeId Leader,
     Term Term,

@@ -48,13 +48,13 @@ public sealed class UncleanRecovery
             var self = new Member(_environment.Directory.NodeId, replica.ReplicaUuid);
 
             // A closed replica that is not outdated is either being opened right now or failed to open.
-            if (replica.Term >= survivedIn) return new ReplicaDescription(self) { IsDamaged = true, Term = replica.Term };
+            if (replica.Term >= survivedIn) return new ReplicaDescription(self) { IsCorrupt = true, Term = replica.Term };
             var log = OpenLog(id, name, checkpoint: null);
             log.Close();
             return new ReplicaDescription(self)
             {
                 IsClosed = true,
-                IsDamaged = log.Damage is not null,
+                IsCorrupt = log.Corruption is not null,
                 IsSuspect = (replica.Flags & ReplicaFlags.Suspect) != 0,
                 IsRefilling = (replica.Flags & ReplicaFlags.Refilling) != 0,
                 Term = replica.Term,
@@ -72,19 +72,19 @@ public sealed class UncleanRecovery
     /// <returns>False if this was already done or the replica is unknown.</returns>
     /// <exception cref="LogCorruptException">The log is corrupt, so another survivor must be chosen.</exception>
     /// <exception cref="StorageFailedException">A disk operation failed.</exception>
-    public bool GoOnAlone(RaftGroupId id, TopicPartition name, Term term)
+    public bool ContinueAsSoleVoter(RaftGroupId id, TopicPartition name, Term term)
     {
         lock (_replaceLock)
         {
             if (!_environment.Journal.TryGet(id, out var replica) || replica.Term >= term) return false;
-            var checkpoint = _host.TakeOut(id) is { } open ? open.Replica.Close()
+            var checkpoint = _host.Detach(id) is { } open ? open.Replica.Close()
                 : _environment.Checkpoints.TryGetValue(id, out var known) ? known
                 : default(LogCheckpoint?);
             var log = OpenLog(id, name, checkpoint);
-            if (log.Damage is { } damage)
+            if (log.Corruption is { } corruption)
             {
                 log.Close();
-                throw new LogCorruptException(damage);
+                throw new LogCorruptException(corruption);
             }
 
             Log.GoesOnAlone(_logger, name, term, log.EndOffset);
@@ -105,23 +105,23 @@ public sealed class UncleanRecovery
     /// <param name="id">The partition.</param>
     /// <param name="name">The partition's name.</param>
     /// <param name="term">The survivor's term.</param>
-    /// <param name="isLed">True if the survivor has become leader since the election.</param>
-    /// <param name="isWanted">True if this broker is assigned a replica. A new replica starts in the survivor's term.</param>
-    public void Follow(RaftGroupId id, TopicPartition name, Term term, bool isLed, bool isWanted)
+    /// <param name="hasLeader">True if the survivor has become leader since the election.</param>
+    /// <param name="isAssigned">True if this broker is assigned a replica. A new replica starts in the survivor's term.</param>
+    public void Follow(RaftGroupId id, TopicPartition name, Term term, bool hasLeader, bool isAssigned)
     {
         lock (_replaceLock)
         {
             if (!_environment.Journal.TryGet(id, out var replica))
             {
                 // A rollback may have erased this replica's journal record and acknowledged entries.
-                var flags = _host.Doubt.IsForgetful ? ReplicaFlags.Suspect : ReplicaFlags.None;
-                if (isWanted) _environment.Journal.Save(id, new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags));
+                var flags = _host.Rollback.MayHaveLostReplicas ? ReplicaFlags.Suspect : ReplicaFlags.None;
+                if (isAssigned) _environment.Journal.Save(id, new JournaledReplica(term, NodeId.None, _environment.Directory.NodeUuid, flags));
                 return;
             }
 
             if (replica.Term >= term) return;
-            if (_host.TakeOut(id) is { } open) open.Replica.Close();
-            if (!isLed) return;
+            if (_host.Detach(id) is { } open) open.Replica.Close();
+            if (!hasLeader) return;
             if ((replica.Flags & ReplicaFlags.HasLog) != 0) Log.HistorySetAside(_logger, name);
             Quarantine(id, ReplicaFolders.Of(name, id));
             _environment.Journal.Save(id, ExcludedReplicas.Emptied(replica, term));
@@ -132,7 +132,7 @@ public sealed class UncleanRecovery
     /// Quarantines the log of a state machine's replica that is not open, after a recovery from another broker (ADR 0030). The replica then opens empty and
     /// refilling, in <paramref name="term"/>. Durable on return.
     /// </summary>
-    public void QuarantineStateGroup(RaftGroupId id, string folder, Term term)
+    public void QuarantineStateMachine(RaftGroupId id, string folder, Term term)
     {
         lock (_replaceLock)
         {

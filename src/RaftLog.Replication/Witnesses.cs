@@ -11,7 +11,7 @@ namespace RaftLog.Replication;
 /// The open witnesses of this broker (ADR 0012). A witness has a directory, term and vote separate from any full replica of the same partition. A
 /// broker can therefore open either while the other's files await deletion.
 /// </summary>
-internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, RollbackState doubt, ILogger logger)
+internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationServices services, RollbackState rollback, ILogger logger)
 {
     private static readonly LogOptions SmallLog = new() { SegmentBytes = 256 << 10 };
 
@@ -30,28 +30,28 @@ internal sealed class Witnesses(ReplicationEnvironment environment, ReplicationS
     {
         if (_open.ContainsKey(id)) return false;
         var state = new WitnessState();
-        var recovered = Recover(damage: null, failed: null);
+        var recovered = Recover(corruption: null, failed: null);
         var settings = ReplicaSettings.Of(environment, acksFromMemory: false);
         var replica = new StateMachineReplica(id, settings, services, recovered, state, keptSegmentsMax: 1);
         _open[id] = new Witness(replica, Recover);
         replica.Replica.Start();
         return true;
 
-        RecoveredReplica Recover(LogCorruption? damage, PartitionLog? failed) =>
-            new ReplicaRecovery(environment, logger) { DistrustsNew = doubt.IsForgetful, Failed = failed, IsWitness = true }
-                .Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, damage);
+        RecoveredReplica Recover(LogCorruption? corruption, PartitionLog? failed) =>
+            new ReplicaRecovery(environment, logger) { MarksNewAsSuspect = rollback.MayHaveLostReplicas, Failed = failed, IsWitness = true }
+                .Open(id, ReplicaFolders.OfWitness(name, id), voters, SmallLog, state, acksFromMemory: false, corruption);
     }
 
     /// <summary>Reopens a stopped witness. Blocks.</summary>
-    internal void Reopen(RaftReplica stopped, LogCorruption? damage)
+    internal void Reopen(RaftReplica stopped, LogCorruption? corruption)
     {
         if (!_open.TryGetValue(stopped.Id, out var witness) || witness.Replica.Replica != stopped) return;
         stopped.Store.Close();
-        witness.Replica.Replace(witness.Recover(damage, damage is null ? stopped.Corruption.LastOpenLog : null));
+        witness.Replica.Replace(witness.Recover(corruption, corruption is null ? stopped.Corruption.LastOpenLog : null));
     }
 
     /// <summary>Unregisters and returns a witness, or returns null if it is not open.</summary>
-    internal RaftReplica? TakeOut(RaftGroupId id) => _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
+    internal RaftReplica? Detach(RaftGroupId id) => _open.TryRemove(id, out var witness) ? witness.Replica.Replica : null;
 
     /// <summary>Lists the witnesses that are not open and may still have data on disk.</summary>
     internal IReadOnlyList<RaftGroupId> ListLeftovers() => [.. environment.Journal.ListReplicas()

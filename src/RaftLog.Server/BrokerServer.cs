@@ -19,16 +19,16 @@ public sealed class BrokerServer : IAsyncDisposable
     private readonly ClusterMember _member;
     private readonly Endpoints _endpoints;
     private readonly BrokerHealth _health;
-    private readonly RateLimitedLogger _lines;
+    private readonly RateLimitedLogger _rateLimitedLoggers;
     private readonly ILogger _logger;
     private readonly MemoryReclaimer _reclaimer;
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _isStopping;
 
-    private BrokerServer(BrokerNode node, ClusterMember member, Endpoints endpoints, BrokerHealth health, RateLimitedLogger lines)
+    private BrokerServer(BrokerNode node, ClusterMember member, Endpoints endpoints, BrokerHealth health, RateLimitedLogger loggers)
     {
-        (_node, _member, _endpoints, _health, _lines) = (node, member, endpoints, health, lines);
-        _logger = lines.CreateLogger("RaftLog.Server");
+        (_node, _member, _endpoints, _health, _rateLimitedLoggers) = (node, member, endpoints, health, loggers);
+        _logger = loggers.CreateLogger("RaftLog.Server");
         _ = Task.Run(NativeLibraries.Preload);
         _reclaimer = new MemoryReclaimer(node.Payloads, node.TailCache, endpoints.SocketBlocks, node.Limits.Memory, node.OwnsProcess, _logger);
     }
@@ -94,7 +94,7 @@ public sealed class BrokerServer : IAsyncDisposable
         }
 
         // The process may be killed during shutdown, so write the suppressed log lines first.
-        _lines.WriteHeld();
+        _rateLimitedLoggers.FlushSuppressed();
         _reclaimer.Dispose();
         try
         {
@@ -103,13 +103,13 @@ public sealed class BrokerServer : IAsyncDisposable
             await _endpoints.DrainAsync(drain / 2, _node.Time, _node.DisconnectAsync);
             await _member.DisposeAsync();
             await _node.CloseAsync();
-            _lines.Dispose();
+            _rateLimitedLoggers.Dispose();
             Hosting.Log.Stopped(_logger);
             _completion.TrySetResult();
         }
         catch (Exception e)
         {
-            _lines.Dispose();
+            _rateLimitedLoggers.Dispose();
             _completion.TrySetException(e);
             throw;
         }
@@ -127,7 +127,7 @@ public sealed class BrokerServer : IAsyncDisposable
     internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.ApiKeys;
 
     /// <summary>Drops all client connections, for client tests. Clients may reconnect immediately.</summary>
-    internal void CutConnections() => _endpoints.CutConnections();
+    internal void CutConnections() => _endpoints.AbortConnections();
 
     /// <summary>Simulates a kill for in-process tests: notifies no broker, transfers no leadership and writes no clean-shutdown marker.</summary>
     internal async Task CrashAsync()
@@ -138,7 +138,7 @@ public sealed class BrokerServer : IAsyncDisposable
         await _endpoints.DisposeAsync();
         await _member.DisposeAsync();
         await _node.AbandonAsync();
-        _lines.Dispose();
+        _rateLimitedLoggers.Dispose();
         _completion.TrySetResult();
     }
 
@@ -149,12 +149,12 @@ public sealed class BrokerServer : IAsyncDisposable
         var loggers = new RateLimitedLogger(new EventHistoryLogger(dependencies?.LoggerFactory ?? NullLoggerFactory.Instance, metrics.History), time);
         var health = new BrokerHealth();
         var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
-        var listensToPeers = !PeerListener.IsAlone(options) && dependencies?.OpenPeerNetwork is null;
-        var assembling = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
+        var listensToPeers = !PeerListener.IsStandalone(options) && dependencies?.OpenPeerNetwork is null;
+        var endpointsTask = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
         try
         {
-            var node = StartError.Explain(() => BrokerNode.Open(options, limits, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
-            return await StartAsync(node, assembling, metrics, health, loggers, cancellationToken);
+            var node = StartError.Wrap(() => BrokerNode.Open(options, limits, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
+            return await StartAsync(node, endpointsTask, metrics, health, loggers, cancellationToken);
         }
         catch
         {
@@ -163,25 +163,25 @@ public sealed class BrokerServer : IAsyncDisposable
         }
         finally
         {
-            await (await assembling).DisposeAsync();
+            await (await endpointsTask).DisposeAsync();
         }
     }
 
     private static async Task<BrokerServer> StartAsync(
-        BrokerNode node, Task<UnboundEndpoints> assembling, BrokerMetrics metrics, BrokerHealth health, RateLimitedLogger loggers, CancellationToken cancellationToken)
+        BrokerNode node, Task<UnboundEndpoints> endpointsTask, BrokerMetrics metrics, BrokerHealth health, RateLimitedLogger loggers, CancellationToken cancellationToken)
     {
         try
         {
             await node.ConnectAsync();
-            var endpoints = await (await assembling).BindAsync(node.Network, cancellationToken);
+            var endpoints = await (await endpointsTask).BindAsync(node.Network, cancellationToken);
             node.Limits.Report(node.Logger);
             try
             {
                 var member = await FormOrFailAsync(node, endpoints, metrics, health, loggers, cancellationToken);
                 health.State = BrokerState.Ready;
                 var server = new BrokerServer(node, member, endpoints, health, loggers);
-                _ = server.FollowJournalAsync();
-                _ = server.FollowRecoveryAsync();
+                _ = server.WatchJournalFailureAsync();
+                _ = server.WatchMetadataRecoveryAsync();
                 return server;
             }
             catch
@@ -192,7 +192,7 @@ public sealed class BrokerServer : IAsyncDisposable
         }
         catch
         {
-            await node.GiveUpAsync();
+            await node.AbortStartAsync();
             throw;
         }
     }
@@ -201,17 +201,17 @@ public sealed class BrokerServer : IAsyncDisposable
     /// Faults <c>Completion</c> when the state journal fails. Without persisted votes no partition here can change leader, and nothing else would
     /// detect that.
     /// </summary>
-    private async Task FollowJournalAsync()
+    private async Task WatchJournalFailureAsync()
     {
         var failure = await _node.JournalFailed;
-        _lines.Dispose();
+        _rateLimitedLoggers.Dispose();
         _completion.TrySetException(failure);
     }
 
     /// <summary>
     /// Faults <c>Completion</c> when a recovery supersedes the metadata. In-memory metadata cannot roll back, so the host must restart the broker.
     /// </summary>
-    private async Task FollowRecoveryAsync()
+    private async Task WatchMetadataRecoveryAsync()
     {
         await _node.Recovery.Superseded;
         if (Volatile.Read(ref _isStopping) == 0) _completion.TrySetException(new MetadataSupersededException());
@@ -223,11 +223,11 @@ public sealed class BrokerServer : IAsyncDisposable
     private static async Task<ClusterMember> FormOrFailAsync(
         BrokerNode node, Endpoints endpoints, BrokerMetrics metrics, BrokerHealth health, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        using var given = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        var forming = FormAsync(node, endpoints, metrics, health, loggers, given.Token);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var forming = FormAsync(node, endpoints, metrics, health, loggers, cancellation.Token);
         await Task.WhenAny(forming, node.JournalFailed, node.Recovery.Superseded);
         if (forming.IsCompleted && !node.Recovery.Superseded.IsCompleted) return await forming;
-        await given.CancelAsync();
+        await cancellation.CancelAsync();
         await Task.WhenAny(forming);
         if (forming.IsCompletedSuccessfully) await (await forming).DisposeAsync();
         if (!node.JournalFailed.IsCompleted) throw new MetadataSupersededException();

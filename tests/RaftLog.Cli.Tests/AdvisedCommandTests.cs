@@ -65,7 +65,7 @@ public class AdvisedCommandTests(LiveCluster live)
     {
         await using var run = RunWith("-b", "node1:9092");
 
-        Assert.Equal(advice, run.Advise(advice));
+        Assert.Equal(advice, run.WithConnectionFlags(advice));
     }
 
     [Theory]
@@ -78,12 +78,12 @@ public class AdvisedCommandTests(LiveCluster live)
         await using var run = RunWith(flags);
         const string Rest = " group describe 'my raftlog app'";
 
-        Assert.Equal(($"Run: {start}{Rest}", start + Rest), (run.Advise($"Run: raftlog{Rest}"), run.Advise($"raftlog{Rest}")));
+        Assert.Equal(($"Run: {start}{Rest}", start + Rest), (run.WithConnectionFlags($"Run: raftlog{Rest}"), run.WithConnectionFlags($"raftlog{Rest}")));
     }
 
     private Invocation RunWith(params string[] flags)
     {
         var tree = new CommandTree();
-        return new Invocation(tree, tree.Read(["explain", "slow", .. flags]), live.WithoutBroker().CliEnvironmentOf(Stream.Null, new(), new()), CancellationToken.None);
+        return new Invocation(tree, tree.ParseArguments(["explain", "slow", .. flags]), live.WithoutBroker().CliEnvironmentOf(Stream.Null, new(), new()), CancellationToken.None);
     }
 }

@@ -15,11 +15,11 @@ public partial class BrokerTests(LiveCluster live)
         var dev = shell.Start(["dev", "--ephemeral", .. Samples.FreePorts], Stream.Null);
         var lines = (await dev.SaysAsync("consume greetings")).Split('\n').Where(static line => line.Contains("greetings", StringComparison.Ordinal)).ToArray();
 
-        (await Example.Of(lines[0]).Start(shell).Ended).Expect(ExitCode.Done);
+        (await Example.Of(lines[0]).Start(shell).Ended).Expect(ExitCode.Success);
         var consumed = await Example.Of(lines[1]).Start(shell, "-n", "1").Ended;
 
         Assert.Equal("hello\n", consumed.Out);
-        Assert.Matches(@"Console  http://localhost:\d+\n", (await dev.InterruptAsync()).Expect(ExitCode.Done).Out);
+        Assert.Matches(@"Console  http://localhost:\d+\n", (await dev.InterruptAsync()).Expect(ExitCode.Success).Out);
         Assert.Empty(Directory.EnumerateFileSystemEntries(shell.Folder));
     }
 
@@ -29,14 +29,14 @@ public partial class BrokerTests(LiveCluster live)
         var shell = live.WithoutBroker();
         var (dev, client) = await Samples.StartDevAsync(live, shell, "--nodes", "3");
         await client.DoAsync("produce kept", "one");
-        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        (await dev.InterruptAsync()).Expect(ExitCode.Success);
 
         (await shell.RunAsync(["dev", "--nodes", "1", .. Samples.FreePorts])).Fails(ExitCode.Conflict, "was created for 3 brokers");
         (dev, client) = await Samples.StartDevAsync(live, shell);
 
         Assert.Equal("one\n", (await client.DoAsync("consume kept -n 1")).Out);
         Assert.StartsWith("kept 1 3 ", (await client.DoAsync("topic list")).Rows[1], StringComparison.Ordinal);
-        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        (await dev.InterruptAsync()).Expect(ExitCode.Success);
         Assert.True(File.Exists(Path.Combine(shell.Folder, ".raftlog", ".gitignore")));
     }
 
@@ -45,7 +45,7 @@ public partial class BrokerTests(LiveCluster live)
     {
         var shell = live.WithoutBroker();
         var (dev, _) = await Samples.StartDevAsync(live, shell, "--data-dir", "mine");
-        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        (await dev.InterruptAsync()).Expect(ExitCode.Success);
 
         var folder = Assert.Single(Directory.GetFileSystemEntries(shell.Folder));
         Assert.Equal("mine", Path.GetFileName(folder));
@@ -89,9 +89,9 @@ public partial class BrokerTests(LiveCluster live)
         var shell = live.WithoutBroker();
 
         await shell.DoAsync("dev --dry-run --nodes 3 --admin-port 9095");
-        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.WrongUse, "--port 9092 and --admin-port 9094 must be at least 3 apart");
-        (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.WrongUse, "raftlog broker run");
-        (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.WrongUse, "did you mean 'retention.ms'?");
+        (await shell.RunAsync("dev --dry-run --nodes 3 --admin-port 9094")).Fails(ExitCode.UsageError, "--port 9092 and --admin-port 9094 must be at least 3 apart");
+        (await shell.RunAsync("dev --dry-run --set listeners.0.address=0.0.0.0")).Fails(ExitCode.UsageError, "raftlog broker run");
+        (await shell.RunAsync("dev --dry-run --set topicDefaults.retention.mss=1")).Fails(ExitCode.UsageError, "did you mean 'retention.ms'?");
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public partial class BrokerTests(LiveCluster live)
         var ready = ReadyLine().Match(await broker.SaysAsync("startup="));
         await live.WithoutBroker().DoAsync($"topic list -b {ready.Groups[1].Value}");
 
-        (await broker.InterruptAsync()).Expect(ExitCode.Done);
-        Assert.Contains("--set node.id=x: ", (await scene.RunAsync("broker run --set node.id=x")).Expect(ExitCode.WrongUse).Error, StringComparison.Ordinal);
+        (await broker.InterruptAsync()).Expect(ExitCode.Success);
+        Assert.Contains("--set node.id=x: ", (await scene.RunAsync("broker run --set node.id=x")).Expect(ExitCode.UsageError).Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -115,10 +115,10 @@ public partial class BrokerTests(LiveCluster live)
         var file = shell.Write("broker.yaml", "node:\n  dataDri: x\n");
         shell.Variables["RAFTLOG__ADMIN__PORT"] = "99999";
 
-        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.WrongUse, "2 errors", "did you mean 'dataDir'?");
+        var outcome = (await shell.RunAsync("broker config check -o json")).Fails(ExitCode.UsageError, "2 errors", "did you mean 'dataDir'?");
 
         Assert.Equal([$"{file}:2:3", "RAFTLOG__ADMIN__PORT"], outcome.Items.Select(static finding => finding.GetProperty("source").GetString()));
-        (await shell.RunAsync("broker config check --config nowhere.yaml")).Fails(ExitCode.WrongUse, "no such file");
+        (await shell.RunAsync("broker config check --config nowhere.yaml")).Fails(ExitCode.UsageError, "no such file");
     }
 
     [Fact]

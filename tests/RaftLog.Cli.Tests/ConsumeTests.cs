@@ -30,7 +30,7 @@ public class ConsumeTests(LiveCluster live)
     [InlineData("-g a --until end", "cannot be combined with --group")]
     [InlineData("-g a --grep b", "would commit records that were not printed")]
     [InlineData("-g a --from @3", "raftlog group seek")]
-    public async Task What_could_mean_two_things_is_refused(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.WrongUse, reason);
+    public async Task What_could_mean_two_things_is_refused(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.UsageError, reason);
 
     [Fact]
     public async Task It_follows_several_topics_and_its_json_is_whole_after_an_interrupt()
@@ -80,7 +80,7 @@ public class ConsumeTests(LiveCluster live)
         var first = await scene.DoAsync("consume orders -g billing -n 1");
         var rest = await scene.DoAsync("consume orders -g billing -n 2");
 
-        Assert.Empty(broken.Expect(ExitCode.Done).Error);
+        Assert.Empty(broken.Expect(ExitCode.Success).Error);
         Assert.Equal(["order 3", "order 4", "order 5"], preview.Lines.Order());
         Assert.Equal(preview.Lines.Order(), first.Lines.Concat(rest.Lines).Order());
         Assert.All((await live.Client.Admin.ListGroupOffsetsAsync(scene.Billing, TestContext.Current.CancellationToken)).Values, static offset => Assert.Equal(2, offset));

@@ -25,11 +25,11 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         var shell = ShellOf(cluster);
         var consumer = shell.Start(Consume);
 
-        var plan = await shell.UntilAsync($"{Command} --dry-run -o json", static outcome => outcome.ExitCode == ExitCode.Done && outcome.Items.Length > 0);
+        var plan = await shell.UntilAsync($"{Command} --dry-run -o json", static outcome => outcome.ExitCode == ExitCode.Success && outcome.Items.Length > 0);
         await consumer.InterruptAsync();
         var range = Assert.Single(Assert.Single(plan.Items).GetProperty("ranges").EnumerateArray());
         Assert.Equal("1 2 1 lost", string.Join(' ', ((string[])["firstOffset", "endOffset", "records", "state"]).Select(field => range.GetProperty(field))));
-        (await shell.RunAsync(Command)).Fails(ExitCode.WrongUse, "permanently discard 1 corrupt range of orders/0 with up to 1 record", "--yes");
+        (await shell.RunAsync(Command)).Fails(ExitCode.UsageError, "permanently discard 1 corrupt range of orders/0 with up to 1 record", "--yes");
         shell.IsTerminal = true;
         (await shell.RunAsync(Command, "n\n")).Fails(ExitCode.Failed, "transaction marker", "FIRST-OFFSET", $"Continue on {shell.Variables["RAFTLOG_ADMIN_URL"]}/?");
         shell.IsTerminal = false;
@@ -63,7 +63,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic discard-corrupt orders")).Fails(ExitCode.WrongUse, "--partition is missing");
+        (await scene.RunAsync("topic discard-corrupt orders")).Fails(ExitCode.UsageError, "--partition is missing");
         (await scene.RunAsync("topic discard-corrupt orders -p 3")).Fails(ExitCode.NotFound, "no partition 3");
     }
 

@@ -66,7 +66,7 @@ public class EveryVerbTests(LiveCluster live)
     {
         var outcome = await FirstExample(verb, new Scene(live), live.WithoutBroker(), "--no-such-option");
 
-        AssertFails(outcome, ExitCode.WrongUse);
+        AssertFails(outcome, ExitCode.UsageError);
         Assert.Contains($"raftlog {verb} --help", outcome.Error, StringComparison.Ordinal);
     }
 
@@ -84,7 +84,7 @@ public class EveryVerbTests(LiveCluster live)
 
         var outcome = await FirstExample(verb, scene, live.Stranger());
 
-        if (hides) Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Done).Out);
+        if (hides) Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Success).Out);
         else AssertFails(outcome, ExitCode.NotAuthorized);
     }
 
@@ -130,9 +130,9 @@ public class EveryVerbTests(LiveCluster live)
             command = Start();
         }
 
-        if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Done);
+        if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Success);
         await command.SaysAsync(traits.RunsUntilItSays);
         var outcome = await command.InterruptAsync();
-        return outcome.ExitCode == ExitCode.Interrupted ? outcome : outcome.Expect(ExitCode.Done);
+        return outcome.ExitCode == ExitCode.Interrupted ? outcome : outcome.Expect(ExitCode.Success);
     }
 }

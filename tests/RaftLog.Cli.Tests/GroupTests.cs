@@ -40,7 +40,7 @@ public class GroupTests(LiveCluster live)
 
         var outcome = await scene.Shell.UntilAsync(
             scene.Own("group describe billing -o json"),
-            static outcome => outcome.ExitCode == ExitCode.Done && Members(outcome).Select(PartitionsOf).Order().SequenceEqual([0, 1]));
+            static outcome => outcome.ExitCode == ExitCode.Success && Members(outcome).Select(PartitionsOf).Order().SequenceEqual([0, 1]));
 
         Assert.Equal(0, Members(outcome).Single(static member => PartitionsOf(member) == 0).GetProperty("lag").GetInt32());
 

@@ -19,7 +19,7 @@ public class GuessedEndpointTests(LiveCluster live)
         var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
         var bundle = await shell.DoAsync("debug bundle --file b.zip");
 
-        refusal.Fails(ExitCode.WrongUse, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
+        refusal.Fails(ExitCode.UsageError, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
         Assert.Contains("belongs to another cluster", bundle.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("metrics.txt", FilesOf(shell));
         await shell.DoAsync($"{Explain} --admin-url {other.AdminUrl}");

@@ -19,7 +19,7 @@ public class MetadataTests(LiveCluster live)
         var planned = await scene.DoAsync($"{Recover} --dry-run -o json");
         Assert.Equal("planned", Text(planned.Items[0], "status"));
         Assert.Contains("are lost: topics", planned.Error, StringComparison.Ordinal);
-        (await scene.RunAsync(Recover)).Fails(ExitCode.WrongUse, "Add --yes");
+        (await scene.RunAsync(Recover)).Fails(ExitCode.UsageError, "Add --yes");
         (await scene.RunAsync("broker metadata recover nowhere --yes")).Fails(ExitCode.NotFound, "does not exist");
         Assert.Equal(before, StorageTests.Fingerprint(scene));
 

@@ -83,7 +83,7 @@ public class OutputTests
     {
         byte[] bytes = [.. "é\t\u202E\u009B\r\n"u8, 0xFF];
 
-        Assert.Equal("é\t\\u202E\\u009B\\r\n\\xFF", SafeText.Of(bytes, keepsLayout: true));
+        Assert.Equal("é\t\\u202E\\u009B\\r\n\\xFF", SafeText.Escape(bytes, keepsLayout: true));
     }
 
     private static string Print(OutputFormat format, Row[] rows, CliException? failure = null)

@@ -40,7 +40,7 @@ public class ProduceTests(LiveCluster live)
     {
         var scene = await EmptyAsync();
         byte[] bytes = [0xFF, 0xFE, 0, (byte)'\r', (byte)'\n', 0x1B];
-        (await scene.Shell.RunAsync(["produce", scene.Payments, "-f", "raw"], bytes)).Expect(ExitCode.Done);
+        (await scene.Shell.RunAsync(["produce", scene.Payments, "-f", "raw"], bytes)).Expect(ExitCode.Success);
         var time = $"{Scene.Dawn:yyyy-MM-dd}T01:00+01:00";
         await scene.DoAsync("produce payments -f json", $$"""{"key": "", "value": {"a": [1.0]}, "timestamp": "{{time}}", "headers": [{"key": "h", "valueBase64": "/w=="}]}""");
         await scene.DoAsync("produce payments -f %k", "gone");
@@ -105,9 +105,9 @@ public class ProduceTests(LiveCluster live)
     {
         var ledger = new LineAckTracker();
 
-        foreach (var (index, answer) in answers.Index().Where(static line => line.Item != ' ')) ledger.Note(index + 1, isConfirmed: answer == '+');
+        foreach (var (index, answer) in answers.Index().Where(static line => line.Item != ' ')) ledger.Record(index + 1, isAcknowledged: answer == '+');
 
-        Assert.Equal(sentence, ledger.Sentence);
+        Assert.Equal(sentence, ledger.Summary);
     }
 
     [Fact]

@@ -56,8 +56,8 @@ public class ProfileTests(LiveCluster live)
 
         var outcome = await scene.RunAsync("topic copy orders payments --to-profile second");
 
-        if (isTried) outcome.Expect(ExitCode.Done);
-        else outcome.Fails(ExitCode.WrongUse, "No password for", "Set sasl-password-file in the profile");
+        if (isTried) outcome.Expect(ExitCode.Success);
+        else outcome.Fails(ExitCode.UsageError, "No password for", "Set sasl-password-file in the profile");
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public class ProfileTests(LiveCluster live)
         var shell = Bare();
         shell.Write("raftlog/profiles.yaml", text);
 
-        (await shell.RunAsync("profile show")).Fails(ExitCode.WrongUse, reason);
+        (await shell.RunAsync("profile show")).Fails(ExitCode.UsageError, reason);
     }
 
     private Shell Bare() => new(live.WithoutBroker().Folder);

@@ -33,8 +33,8 @@ public class StorageTests(LiveCluster live)
         var sound = await File.ReadAllBytesAsync(segment, TestContext.Current.CancellationToken);
         var entries = (await scene.DoAsync($"{Dump} -o json")).Items.Select(static entry => entry.GetProperty("position").GetInt32()).ToArray();
 
-        await VerifyAsync([.. sound, .. new byte[4096]], ExitCode.Done, "STATE sound");
-        await VerifyAsync([.. sound, .. "half an entry"u8], ExitCode.Done, "truncates it at startup");
+        await VerifyAsync([.. sound, .. new byte[4096]], ExitCode.Success, "STATE sound");
+        await VerifyAsync([.. sound, .. "half an entry"u8], ExitCode.Success, "truncates it at startup");
         await VerifyAsync(sound[..entries[^1]], ExitCode.Failed, "had been fsynced up to");
         await VerifyAsync(Flipped(entries[^1] + 70), ExitCode.Failed, "offsets 2 to 2 cannot be read");
         await VerifyAsync(Flipped(20), ExitCode.Failed, "segment header CRC mismatch");

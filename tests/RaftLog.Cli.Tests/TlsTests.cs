@@ -23,7 +23,7 @@ public class TlsTests(LiveCluster live)
         (await AddAsync("--tls-ca", files.CaFile)).Fails(ExitCode.CannotConnect, "--tls-server-name");
         (await AddAsync("--tls-server-name", "broker.example")).Fails(ExitCode.CannotConnect, "--tls-cert");
         (await AddAsync("--tls-cert", certificate, "--tls-key", key)).Fails(ExitCode.CannotConnect, "--tls-key-password-file");
-        (await AddAsync("--tls-key-password-file", shell.Write("key-password", CertificateFolder.Password))).Expect(ExitCode.Done);
+        (await AddAsync("--tls-key-password-file", shell.Write("key-password", CertificateFolder.Password))).Expect(ExitCode.Success);
 
         Task<Outcome> AddAsync(params string[] more) => shell.RunAsync(words = [.. words, .. more]);
     }
@@ -35,14 +35,14 @@ public class TlsTests(LiveCluster live)
         var options = new EmbeddedBrokerOptions { Alter = broker => broker.Admin.Tls.Certificate = files.Issue("broker", "broker.example") };
         await using var broker = await EmbeddedBroker.StartAsync(options, TestContext.Current.CancellationToken);
 
-        Assert.Contains("--tls-ca", (await Assert.ThrowsAsync<CliException>(() => GetAsync(null, "broker.example"))).Why, StringComparison.Ordinal);
-        Assert.Contains("not for 127.0.0.1", (await Assert.ThrowsAsync<CliException>(() => GetAsync(files.CaFile, null))).Why, StringComparison.Ordinal);
-        Assert.Contains("not for other.example", (await Assert.ThrowsAsync<CliException>(() => GetAsync(files.CaFile, "other.example"))).Why, StringComparison.Ordinal);
+        Assert.Contains("--tls-ca", (await Assert.ThrowsAsync<CliException>(() => GetAsync(null, "broker.example"))).Reason, StringComparison.Ordinal);
+        Assert.Contains("not for 127.0.0.1", (await Assert.ThrowsAsync<CliException>(() => GetAsync(files.CaFile, null))).Reason, StringComparison.Ordinal);
+        Assert.Contains("not for other.example", (await Assert.ThrowsAsync<CliException>(() => GetAsync(files.CaFile, "other.example"))).Reason, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, await GetAsync(files.CaFile, "broker.example"));
 
         async Task<HttpStatusCode> GetAsync(string? authority, string? name)
         {
-            using var endpoint = new AdminEndpoint(new Uri($"https://{broker.Server!.AdminEndpoint}"), new TlsOptions { CaFile = authority, ServerName = name }, login: null);
+            using var endpoint = new AdminEndpoint(new Uri($"https://{broker.Server!.AdminEndpoint}"), new TlsOptions { CaFile = authority, ServerName = name }, sasl: null);
             return (await endpoint.GetAsync("healthz", TestContext.Current.CancellationToken)).Status;
         }
     }

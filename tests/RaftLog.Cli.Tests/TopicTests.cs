@@ -49,7 +49,7 @@ public class TopicTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(ExitCode.WrongUse, "may delete records", "--yes");
+        (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(ExitCode.UsageError, "may delete records", "--yes");
         (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(ExitCode.Failed, "INVALID_CONFIG");
         Assert.Empty((await scene.DoAsync("topic config get orders")).Out);
         Assert.Contains("retention.ms 604800000 2592000000", (await scene.DoAsync("topic config set orders retention.ms=30d --yes")).Rows);
@@ -101,7 +101,7 @@ public class TopicTests(LiveCluster live)
         await there.DoAsync($"topic create {scene.Orders} -p 3");
         await scene.DoAsync($"profile add there -b {there.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}");
 
-        (await scene.RunAsync("topic copy orders orders")).Fails(ExitCode.WrongUse, "the same topic");
+        (await scene.RunAsync("topic copy orders orders")).Fails(ExitCode.UsageError, "the same topic");
         Assert.StartsWith("Would copy up to 7 records", (await scene.DoAsync("topic copy orders orders --to-profile there --dry-run")).Out, StringComparison.Ordinal);
         await scene.DoAsync("topic copy orders orders --to-profile there");
 

@@ -23,7 +23,7 @@ public class UseTests(LiveCluster live)
     [InlineData("topic list --sasl-user a", "set RAFTLOG_SASL_PASSWORD")]
     [InlineData("topic list --sasl-user a --sasl-password-file nowhere", "File not found")]
     public async Task A_mistake_is_named_before_anything_connects(string line, string reason) =>
-        Assert.Empty((await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, reason).Out);
+        Assert.Empty((await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, reason).Out);
 
     [Theory]
     [InlineData("user add alice hunter2")]
@@ -36,7 +36,7 @@ public class UseTests(LiveCluster live)
     [InlineData("topic list -b me:hunter2@localhost:9092")]
     public async Task A_password_in_the_wrong_place_is_not_repeated(string line)
     {
-        var outcome = (await live.WithoutBroker().RunAsync($"{line} -o json")).Fails(ExitCode.WrongUse);
+        var outcome = (await live.WithoutBroker().RunAsync($"{line} -o json")).Fails(ExitCode.UsageError);
 
         Assert.DoesNotContain("hunter2", outcome.Out + outcome.Error, StringComparison.Ordinal);
     }
@@ -52,7 +52,7 @@ public class UseTests(LiveCluster live)
     {
         var scene = await Scene.SetAsync(live, hasGroup: false);
 
-        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.WrongUse, "stdin is not a terminal", "--yes");
+        (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.UsageError, "stdin is not a terminal", "--yes");
         Assert.StartsWith($"Would delete topic {scene.Orders}", (await scene.DoAsync("topic delete orders --dry-run --yes")).Out, StringComparison.Ordinal);
         scene.Shell.IsTerminal = true;
         (await scene.RunAsync("topic delete orders", "\n")).Fails(ExitCode.Failed, $"This will delete topic {scene.Orders}", $"Continue on {live.LoginServers}? [y/N]");

@@ -44,7 +44,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
         broker.Door.Plan(ApiKey.Metadata, Fault.HoldAnswer);
         var before = broker.Door.Requests[ApiKey.Metadata];
 
-        var calls = Enumerable.Range(0, 3).Select(_ => client.Calls.AskAnyAsync<MetadataRequest, MetadataResponse>(
+        var calls = Enumerable.Range(0, 3).Select(_ => client.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
             client.Metadata.View, new MetadataRequest { Topics = [] }, TimeSpan.FromMinutes(1), Ct)).ToList();
         while (broker.Door.Requests[ApiKey.Metadata] < before + 3) await Task.Yield();
 

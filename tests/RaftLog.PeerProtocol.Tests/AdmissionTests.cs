@@ -88,7 +88,7 @@ public class AdmissionTests
         var answer = new MemoryStream();
         await client.GetStream().CopyToAsync(answer, Token);
 
-        Assert.True(HandshakeCodec.TryReadRefusal(answer.ToArray(), out var refusal));
+        Assert.True(HandshakeCodec.TryReadRejection(answer.ToArray(), out var refusal));
         Assert.Equal(HandshakeRejectionCode.Malformed, refusal!.Code);
         await b.LoggedAsync(LogLevel.Warning, named);
         Assert.Single(b.Logs.Of(LogLevel.Warning));
@@ -119,7 +119,7 @@ public class AdmissionTests
         Task<byte[]>[] answers = [ListenAsync(one), ListenAsync(other)];
         var answer = await await Task.WhenAny(answers);
 
-        Assert.True(HandshakeCodec.TryReadRefusal(answer, out var refusal));
+        Assert.True(HandshakeCodec.TryReadRejection(answer, out var refusal));
         Assert.Equal(HandshakeRejectionCode.Busy, refusal!.Code);
         Assert.Contains(answers, static each => !each.IsCompleted);
 

@@ -23,7 +23,7 @@ public class AgeTests
 
         Assert.Equal([5], remembered);
         Assert.Equal(9, ages.Remembered[b.Options.NodeUuid]);
-        await a.Transport.HeardAsync();
+        await a.Transport.WaitForFirstAttemptsAsync();
     }
 
     [Fact]
@@ -36,14 +36,14 @@ public class AgeTests
         a.Introduce(b);
         b.Introduce(a);
         Assert.Equal(3, await ages.Asked.Task.WaitAsync(TestContext.Current.CancellationToken));
-        var heard = a.Transport.HeardAsync();
+        var heard = a.Transport.WaitForFirstAttemptsAsync();
 
         await a.Transport.CallAsync(b.Node, 1, new byte[] { 1 }, TestContext.Current.CancellationToken);
         a.Transport.Send(Group, Vote(a, b), new FakeLog(a.Options.Payloads, 1));
         Assert.Equal((false, 0), (a.Status.IsConnected, others.Remembered.Count));
         Assert.False(heard.IsCompleted);
 
-        ages.Own = 4;
+        ages.LocalGeneration = 4;
         ages.MayPass.SetResult();
         await a.UntilConnectedAsync();
         await heard;
@@ -77,10 +77,10 @@ public class AgeTests
 
         a.Introduce(b, gone);
 
-        await a.Transport.HeardAsync().WaitAsync(TestContext.Current.CancellationToken);
+        await a.Transport.WaitForFirstAttemptsAsync().WaitAsync(TestContext.Current.CancellationToken);
     }
 
-    private static Task<TestPeer> StartAsync(int node, Ages ages) => TestPeer.StartAsync(node, configure: options => options with { Ages = ages });
+    private static Task<TestPeer> StartAsync(int node, Ages ages) => TestPeer.StartAsync(node, configure: options => options with { Generations = ages });
 
     private static RaftMessage Vote(TestPeer from, TestPeer to) => new()
     {
@@ -97,7 +97,7 @@ public class AgeTests
     {
         private long _own = own;
 
-        public long Own
+        public long LocalGeneration
         {
             get => Interlocked.Read(ref _own);
             set => Interlocked.Exchange(ref _own, value);
@@ -113,13 +113,13 @@ public class AgeTests
 
         public long HighestBefore(PeerIdentity peer) => Before.GetValueOrDefault(peer.NodeUuid);
 
-        public Task RememberAsync(PeerIdentity peer, long age)
+        public Task RecordPeerGenerationAsync(PeerIdentity peer, long age)
         {
             Remembered[peer.NodeUuid] = age;
             return Task.CompletedTask;
         }
 
-        public Task PassAsync(PeerIdentity peer, long remembered)
+        public Task AdvancePastAsync(PeerIdentity peer, long remembered)
         {
             Asked.TrySetResult(remembered);
             return MayPass.Task;

@@ -56,7 +56,7 @@ public class ExchangeTests
         var tie = new SleepTie(Group, new Term(4), new LogIndex(99));
 
         a.Transport.SendHeartbeat(b.Node, new SleepDigest(3, 0xFEDCBA9876543210));
-        a.Transport.SendSleep(b.Node, QuiesceStep.Offer, tie);
+        a.Transport.SendQuiesce(b.Node, QuiesceStep.Offer, tie);
         await b.Pulse.UntilAsync(() => b.Heartbeats.Length > 0 && b.Steps.Length > 0, "heartbeat and step");
 
         Assert.Equal((a.Node, a.Options.Incarnation, new SleepDigest(3, 0xFEDCBA9876543210)), b.Heartbeats[0]);

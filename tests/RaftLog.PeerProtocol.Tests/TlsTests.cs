@@ -65,7 +65,7 @@ public sealed class TlsTests : IDisposable
         };
 
         static Task FailsAsync(TestPeer peer, string words, bool isCertificateRefused) => peer.Pulse.UntilAsync(
-            () => peer.Status is { LastFailure: { } failure } status && failure.StartsWith(words, StringComparison.Ordinal) && status.IsCertificateRefused == isCertificateRefused, words);
+            () => peer.Status is { LastFailure: { } failure } status && failure.StartsWith(words, StringComparison.Ordinal) && status.IsCertificateRejected == isCertificateRefused, words);
     }
 
     [Theory]

@@ -309,8 +309,8 @@ public class BatchValidatorTests
         var rules = Rules with { RequireKeys = true, TimestampBeforeMaxMs = 100 };
         foreach (var codec in Codecs)
         {
-            var all = BatchValidator.ListRefusals(Build(rows, codec), rules, 10, out var count);
-            var two = BatchValidator.ListRefusals(Build(rows, codec), rules, 2, out var countOfTwo);
+            var all = BatchValidator.ListRejections(Build(rows, codec), rules, 10, out var count);
+            var two = BatchValidator.ListRejections(Build(rows, codec), rules, 2, out var countOfTwo);
 
             Assert.Equal((3, 3), (count, countOfTwo));
             Assert.Equal(

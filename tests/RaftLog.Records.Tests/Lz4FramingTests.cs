@@ -28,7 +28,7 @@ public class Lz4FramingTests
     [InlineData(Independent, 0xC0, false)]
     [InlineData(Independent, 0x30, false)]
     public void Flags_and_block_sizes_are_those_Java_knows(byte flags, byte blockSize, bool isRead) =>
-        Assert.Equal(isRead, Lz4Framing.IsReadByAll(Frame(flags, blockSize, [1, 2, 3])));
+        Assert.Equal(isRead, Lz4Framing.IsJavaCompatible(Frame(flags, blockSize, [1, 2, 3])));
 
     [Fact]
     public void Another_magic_or_a_wrong_header_checksum_is_not_read()
@@ -38,7 +38,7 @@ public class Lz4FramingTests
         {
             var other = (byte[])[.. frame];
             other[at] ^= 1;
-            Assert.False(Lz4Framing.IsReadByAll(other));
+            Assert.False(Lz4Framing.IsJavaCompatible(other));
         }
     }
 
@@ -47,18 +47,18 @@ public class Lz4FramingTests
     {
         var frame = Frame(Independent | 0x1C, 0x40, [1, 2, 3], [4]);
 
-        Assert.True(Lz4Framing.IsReadByAll(frame));
-        for (var cut = 0; cut < frame.Length; cut++) Assert.False(Lz4Framing.IsReadByAll(frame.AsSpan(0, cut)));
-        Assert.False(Lz4Framing.IsReadByAll([.. frame, 0]));
-        Assert.False(Lz4Framing.IsReadByAll([.. frame, .. frame]));
+        Assert.True(Lz4Framing.IsJavaCompatible(frame));
+        for (var cut = 0; cut < frame.Length; cut++) Assert.False(Lz4Framing.IsJavaCompatible(frame.AsSpan(0, cut)));
+        Assert.False(Lz4Framing.IsJavaCompatible([.. frame, 0]));
+        Assert.False(Lz4Framing.IsJavaCompatible([.. frame, .. frame]));
     }
 
     [Fact]
     public void A_block_larger_than_the_frame_says_or_an_empty_one_is_not_read()
     {
-        Assert.True(Lz4Framing.IsReadByAll(Frame(Independent, 0x40, new byte[65_536])));
-        Assert.False(Lz4Framing.IsReadByAll(Frame(Independent, 0x40, new byte[65_537])));
-        Assert.False(Lz4Framing.IsReadByAll(Frame(Independent, 0x40, Array.Empty<byte>())));
+        Assert.True(Lz4Framing.IsJavaCompatible(Frame(Independent, 0x40, new byte[65_536])));
+        Assert.False(Lz4Framing.IsJavaCompatible(Frame(Independent, 0x40, new byte[65_537])));
+        Assert.False(Lz4Framing.IsJavaCompatible(Frame(Independent, 0x40, Array.Empty<byte>())));
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public class Lz4FramingTests
                 {
                     var output = new System.Buffers.ArrayBufferWriter<byte>();
                     RecordCompression.Compress(CompressionCodec.Lz4, source, output, level);
-                    Assert.True(Lz4Framing.IsReadByAll(output.WrittenSpan), $"{size} bytes at level {level}");
+                    Assert.True(Lz4Framing.IsJavaCompatible(output.WrittenSpan), $"{size} bytes at level {level}");
                 }
             }
         }

@@ -17,14 +17,14 @@ public sealed class BrokenOperationTests
         var broken = new Decision(() => throw new InvalidOperationException("broken"));
 
         // What is posted from the pump is one round's work together.
-        partition.Replica.Decisions.Submit(new Decision(() =>
+        partition.Replica.Commands.Submit(new Decision(() =>
         {
-            partition.Replica.Decisions.Submit(broken);
+            partition.Replica.Commands.Submit(broken);
             partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 0);
             description = partition.Replica.Members.DescribeOwnAsync();
         }));
 
-        Assert.Equal(PartitionHealth.Failed, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(CommandOutcome.StorageError, broken.Outcome);
         Assert.Equal(ProduceStatus.StorageError, answers[0].Status);
         Assert.True(description!.IsCompletedSuccessfully);
@@ -42,7 +42,7 @@ public sealed class BrokenOperationTests
         broker.Clock.FailsOnce = true;
         broker.Flushes.FlushAll();
 
-        Assert.Equal(PartitionHealth.Failed, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal([ProduceStatus.Ok, ProduceStatus.StorageError, ProduceStatus.StorageError], Enumerable.Range(0, 3).Select(i => answers[i].Status));
     }
 

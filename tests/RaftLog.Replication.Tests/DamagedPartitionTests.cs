@@ -26,8 +26,8 @@ public sealed class DamagedPartitionTests
 
             Assert.Equal((ProduceStatus.Ok, 60L + starts), (answers[0].Status, answers[0].BaseOffset.Value));
             var lost = Assert.Single(Unreadable(partition));
-            Assert.Equal(PartitionHealth.Healthy, partition.Status.Health);
-            Assert.Equal(lost, partition.Damage!.Offset.Value);
+            Assert.Equal(ReplicaHealth.Healthy, partition.Status.Health);
+            Assert.Equal(lost, partition.Corruption!.Offset.Value);
             broker.Stop();
         }
     }
@@ -44,7 +44,7 @@ public sealed class DamagedPartitionTests
 
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        Assert.Equal(PartitionHealth.Healthy, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.Healthy, partition.Status.Health);
         Assert.Single(Unreadable(partition));
         Fill(broker, 1);
         Assert.Equal(61, partition.Status.HighWatermark.Value);
@@ -88,7 +88,7 @@ public sealed class DamagedPartitionTests
         Assert.Empty(Unreadable(partition));
         partition.Produce(broker.Batch(), AckLevel.Quorum, new Answers(), 0);
         broker.Flushes.FlushAll();
-        Assert.Null(partition.Damage);
+        Assert.Null(partition.Corruption);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class DamagedPartitionTests
                 continue;
             }
 
-            Assert.Equal((ReadStatus.Damaged, offset + 1), (read.Status, read.EndOfDamage));
+            Assert.Equal((ReadStatus.Corrupt, offset + 1), (read.Status, read.CorruptRangeEnd));
             refused.Add(offset.Value);
         }
 

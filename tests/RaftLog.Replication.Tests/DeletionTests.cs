@@ -31,11 +31,11 @@ public sealed class DeletionTests
 
         Assert.All(All, partition => Assert.False(run.Host.TryGet(partition.Id, out _)));
         Assert.Equal(Partitions, Folders(disk));
-        Assert.Equal(Partitions, run.Host.LeavingCount);
+        Assert.Equal(Partitions, run.Host.PendingDeletionCount);
         run.Io.RunOne();
         Assert.InRange(Folders(disk), 1, Partitions - 1);
         run.Io.RunAll();
-        Assert.Equal((0, 0), (Folders(disk), run.Host.LeavingCount));
+        Assert.Equal((0, 0), (Folders(disk), run.Host.PendingDeletionCount));
         Assert.Empty(run.Host.ListReplicas());
         Assert.Empty(disk.ListDirectories("trash"));
     }
@@ -110,12 +110,12 @@ public sealed class DeletionTests
 
             run.Host.DeletePartitions(All);
             run.Io.RunAll();
-            Assert.Equal((left, left, left), (Folders(disk), run.Host.LeavingCount, run.Host.ListReplicas().Count()));
+            Assert.Equal((left, left, left), (Folders(disk), run.Host.PendingDeletionCount, run.Host.ListReplicas().Count()));
 
             disk.HealFaults();
             run.Time.Advance(new ReplicationOptions().MaintenanceInterval);
             run.Io.RunAll();
-            Assert.Equal((0, 0), (Folders(disk), run.Host.LeavingCount));
+            Assert.Equal((0, 0), (Folders(disk), run.Host.PendingDeletionCount));
             Assert.Empty(run.Host.ListReplicas());
         }
 

@@ -16,7 +16,7 @@ public sealed class FullDiskTests
     {
         using var broker = new Broker(_disk);
         var partition = await FillAsync(broker);
-        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+        Assert.Equal((ReplicaHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
 
         await AssertTrimFreesTheDiskAsync(broker, partition);
 
@@ -28,7 +28,7 @@ public sealed class FullDiskTests
     {
         using var broker = new Broker(_disk);
         var partition = await FillAsync(broker, lastBatchBytes: 3 * BatchBytes);
-        Assert.Equal((PartitionHealth.DiskFull, ReserveBytes), (partition.Status.Health, broker.Reserve.Bytes));
+        Assert.Equal((ReplicaHealth.DiskFull, ReserveBytes), (partition.Status.Health, broker.Reserve.Bytes));
 
         // The first sweep trims the committed records, and thereby commits the others.
         for (var sweep = 0; sweep < 2; sweep++)
@@ -60,14 +60,14 @@ public sealed class FullDiskTests
         for (var i = 0; i < 30; i++) Produce(broker, partition);
         _disk.Inject(new SimulatedFault(DiskOperation.Write, Times: int.MaxValue) { Failure = DiskFailure.Full });
         Produce(broker, partition, bytes: 10);
-        Assert.Equal(PartitionHealth.DiskFull, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
         _disk.HealFaults();
         _disk.CapacityBytes = _disk.UsedBytes + BatchBytes;
 
         await broker.Host.RunMaintenanceAsync();
         broker.Flushes.FlushAll();
 
-        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+        Assert.Equal((ReplicaHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class FullDiskTests
 
         ProduceUntilRejected(broker, partition);
 
-        Assert.Equal((PartitionHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
+        Assert.Equal((ReplicaHealth.Healthy, DiskFailure.Full), (partition.Status.Health, partition.StorageShortage));
     }
 
     [Fact]

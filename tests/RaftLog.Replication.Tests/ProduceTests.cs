@@ -102,7 +102,7 @@ public class ProduceTests
         void Produce(Broker broker, int slot)
         {
             var partition = broker.Open();
-            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with { TakesAppendTime = true }, AckLevel.Quorum, answers, slot);
+            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with { UsesLogAppendTime = true }, AckLevel.Quorum, answers, slot);
             broker.Flushes.FlushAll();
         }
     }
@@ -133,7 +133,7 @@ public class ProduceTests
 
         void Produce(Broker broker, Partition partition, int slot)
         {
-            partition.Produce(broker.Batch() with { TakesAppendTime = true }, AckLevel.Quorum, answers, slot);
+            partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Quorum, answers, slot);
             broker.Flushes.FlushAll();
         }
     }
@@ -146,9 +146,9 @@ public class ProduceTests
         var answers = new Answers();
 
         broker.Clock.WallOffset = TimeSpan.FromDays(365);
-        partition.Produce(broker.Batch() with { TakesAppendTime = true }, AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, answers, 0);
         broker.Clock.WallOffset = TimeSpan.Zero;
-        partition.Produce(broker.Batch() with { TakesAppendTime = true }, AckLevel.Leader, answers, 1);
+        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, answers, 1);
 
         Assert.Equal(broker.Clock.GetUtcNow().ToUnixTimeMilliseconds(), answers[1].LogAppendTimeMs);
     }
@@ -198,7 +198,7 @@ public class ProduceTests
         partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, answers, 0);
         broker.Flushes.FlushAll();
         partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);
-        Assert.Equal(PartitionHealth.DiskFull, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
 
         // The one that met the full disk is told at once as well; what it sent is still to be written, so its retry is recognised.
         Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (answers[0].Status, answers[1].Status));
@@ -250,7 +250,7 @@ public class ProduceTests
         broker.Flushes.FlushAll();
 
         Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (answers[0].Status, answers[1].Status));
-        Assert.Equal(PartitionHealth.Failed, partition.Status.Health);
+        Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(ReadStatus.StorageError, partition.Read(default, 1, true, false).Status);
     }
 

@@ -118,7 +118,7 @@ public class ProducerTableTests
         var limits = new ProducerLimits(ExpirationMs);
         var table = new ProducerTable(limits);
         for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++) Append(table, id, 0, 0, 1, id, 0);
-        limits.IsCrowded = true;
+        limits.IsOverBrokerLimit = true;
         for (var id = 0; id < 3 * ProducerLimits.PartitionShare; id++) Append(table, 1_000_000 + id, 0, 0, 1, 1_000_000 + id, 0);
 
         Assert.Equal(ProducerLimits.PartitionShare, table.Count);
@@ -131,7 +131,7 @@ public class ProducerTableTests
         var table = new ProducerTable(limits);
         const int Count = 2 * ProducerLimits.PartitionShare;
         for (var id = 0; id < Count; id++) Append(table, id, 0, 0, 1, id, 0);
-        limits.IsCrowded = true;
+        limits.IsOverBrokerLimit = true;
 
         for (var id = 0; id < Count; id++) Append(table, id, 0, 1, 1, Count + id, 0);
         Assert.Equal(Count, table.Count);

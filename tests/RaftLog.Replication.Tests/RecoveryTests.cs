@@ -85,7 +85,7 @@ public class RecoveryTests
         partition.Produce(second.Batch(), AckLevel.Quorum, answers, 0);
         second.Flushes.FlushAll();
 
-        Assert.Equal((PartitionHealth.Damaged, ProduceStatus.StorageError), (partition.Status.Health, answers[0].Status));
+        Assert.Equal((ReplicaHealth.Damaged, ProduceStatus.StorageError), (partition.Status.Health, answers[0].Status));
         Assert.DoesNotContain(disk.ListDirectories(""), d => d.StartsWith("orders-0.", StringComparison.Ordinal));
     }
 
@@ -104,7 +104,7 @@ public class RecoveryTests
 
         using var second = new Broker(disk);
 
-        Assert.Equal(PartitionHealth.Damaged, second.Open(settings).Status.Health);
+        Assert.Equal(ReplicaHealth.Damaged, second.Open(settings).Status.Health);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public class RecoveryTests
 
         using var second = new Broker(disk);
 
-        Assert.Equal(PartitionHealth.Healthy, second.Open(settings).Status.Health);
+        Assert.Equal(ReplicaHealth.Healthy, second.Open(settings).Status.Health);
     }
 
     [Theory]
@@ -332,7 +332,7 @@ public class RecoveryTests
         using (var file = disk.Open($"{folder}/00000000000000000001.log", DiskOpenMode.ReadWrite)) file.Write(new byte[8], 128 + 64 + 64 + 70);
         using var second = new Broker(disk, options);
         var again = second.Open();
-        Assert.Equal(PartitionHealth.Healthy, again.Status.Health);
+        Assert.Equal(ReplicaHealth.Healthy, again.Status.Health);
         var answers = new Answers();
         again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 21), AckLevel.Quorum, answers, 0);
         again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 22), AckLevel.Quorum, answers, 1);

@@ -23,7 +23,7 @@ public sealed class RedundancyCheckTests
         var configuration = RaftConfiguration.Create(Members(voters), Members(outgoing), Members(learners));
         var self = Members("1").Single();
 
-        Assert.Equal((exist, areMajority), (RedundancyCheck.Exist(configuration, self), RedundancyCheck.AreMajority(configuration, self)));
+        Assert.Equal((exist, areMajority), (RedundancyCheck.HasOtherCopies(configuration, self), RedundancyCheck.OthersFormMajority(configuration, self)));
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class RedundancyCheckTests
     {
         var configuration = RaftConfiguration.Create(Members("1 2 3"));
 
-        Assert.False(RedundancyCheck.AreMajority(configuration, Members("1").Single(), static node => node.Value != 3));
+        Assert.False(RedundancyCheck.OthersFormMajority(configuration, Members("1").Single(), static node => node.Value != 3));
     }
 
     private static IEnumerable<Member> Members(string names) => names.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static name =>

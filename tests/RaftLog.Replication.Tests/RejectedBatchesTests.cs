@@ -54,9 +54,9 @@ public class RejectedBatchesTests
         _refused.Add(7, 0, 10, ProduceStatus.NotEnoughReplicas);
         _refused.Add(7, 0, 11, ProduceStatus.Overloaded);
 
-        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RefusalOf(Batch(12), lastSequence: 9));
-        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RefusalOf(Batch(11), lastSequence: null));
-        Assert.Null(_refused.RefusalOf(Batch(11) with { ProducerId = 8 }, lastSequence: 9));
+        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RejectionOf(Batch(12), lastSequence: 9));
+        Assert.Equal(ProduceStatus.NotEnoughReplicas, _refused.RejectionOf(Batch(11), lastSequence: null));
+        Assert.Null(_refused.RejectionOf(Batch(11) with { ProducerId = 8 }, lastSequence: 9));
     }
 
     [Fact]
@@ -65,8 +65,8 @@ public class RejectedBatchesTests
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
         _refused.Add(7, 0, 30, ProduceStatus.StorageError);
 
-        Assert.Equal(ProduceStatus.StorageError, _refused.RefusalOf(Batch(31), lastSequence: 29));
-        Assert.Null(_refused.RefusalOf(Batch(30), lastSequence: 29));
+        Assert.Equal(ProduceStatus.StorageError, _refused.RejectionOf(Batch(31), lastSequence: 29));
+        Assert.Null(_refused.RejectionOf(Batch(30), lastSequence: 29));
         Assert.True(_refused.IsEmpty);
     }
 
@@ -75,14 +75,14 @@ public class RejectedBatchesTests
     {
         for (var i = 0; i <= RejectedBatches.BatchesMax; i++) _refused.Add(7, 0, 10 + i, ProduceStatus.NotLeader);
 
-        Assert.Null(_refused.RefusalOf(Batch(11), lastSequence: 9));
+        Assert.Null(_refused.RejectionOf(Batch(11), lastSequence: 9));
     }
 
     [Fact]
     public void What_was_sent_behind_a_batch_that_found_no_partition_waits_for_its_retry_though_nothing_is_known_of_the_producer()
     {
         using var broker = new Broker(new MemoryDisk());
-        broker.Host.NoteRefusal(Broker.Group, producerId: 7, producerEpoch: 0, baseSequence: 0);
+        broker.Host.RecordRejection(Broker.Group, producerId: 7, producerEpoch: 0, baseSequence: 0);
         var partition = broker.Open();
         var answers = new Answers();
 
@@ -105,7 +105,7 @@ public class RejectedBatchesTests
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
 
-        Assert.Null(_refused.RefusalOf(Batch(sequence) with { ProducerEpoch = epoch }, last));
+        Assert.Null(_refused.RejectionOf(Batch(sequence) with { ProducerEpoch = epoch }, last));
         Assert.True(_refused.IsEmpty);
     }
 
@@ -113,9 +113,9 @@ public class RejectedBatchesTests
     public void A_client_that_never_retries_learns_of_its_gap_in_the_end()
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
-        _time.Advance(RejectedBatches.KeptFor + TimeSpan.FromMilliseconds(1));
+        _time.Advance(RejectedBatches.Expiration + TimeSpan.FromMilliseconds(1));
 
-        Assert.Null(_refused.RefusalOf(Batch(11), lastSequence: 9));
+        Assert.Null(_refused.RejectionOf(Batch(11), lastSequence: 9));
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public class RejectedBatchesTests
     {
         _refused.Add(7, 0, int.MaxValue, ProduceStatus.NotLeader);
 
-        Assert.Equal(ProduceStatus.NotLeader, _refused.RefusalOf(Batch(0), lastSequence: int.MaxValue - 1));
-        Assert.Null(_refused.RefusalOf(Batch(0), lastSequence: int.MaxValue));
+        Assert.Equal(ProduceStatus.NotLeader, _refused.RejectionOf(Batch(0), lastSequence: int.MaxValue - 1));
+        Assert.Null(_refused.RejectionOf(Batch(0), lastSequence: int.MaxValue));
     }
 
     [Fact]
@@ -135,8 +135,8 @@ public class RejectedBatchesTests
 
         for (var i = 0; i <= RejectedBatches.ProducersMax; i++) _refused.Add(i, 0, 0, ProduceStatus.NotLeader);
 
-        Assert.Null(_refused.RefusalOf(Batch(1) with { ProducerId = 0 }, null));
-        Assert.NotNull(_refused.RefusalOf(Batch(1) with { ProducerId = RejectedBatches.ProducersMax }, null));
+        Assert.Null(_refused.RejectionOf(Batch(1) with { ProducerId = 0 }, null));
+        Assert.NotNull(_refused.RejectionOf(Batch(1) with { ProducerId = RejectedBatches.ProducersMax }, null));
     }
 
     private static ProducedBatch Batch(int sequence) => new()

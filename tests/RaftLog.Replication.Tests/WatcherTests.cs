@@ -56,7 +56,7 @@ public class WatcherTests
 
         internal Action<Partition>? OnMoved { get; init; }
 
-        public void PartitionMoved(Partition partition, bool isOnlyOne)
+        public void PartitionChanged(Partition partition, bool isOnlyWatcher)
         {
             HighWatermarks.Add(partition.Status.HighWatermark.Value);
             OnMoved?.Invoke(partition);

@@ -16,9 +16,9 @@ internal sealed class RecordingAuthorizer : IAuthorizer
 
     internal Func<AccessCheck, string, bool> Forbids { get; set; } = static (_, _) => false;
 
-    public bool HasRules => true;
+    public bool HasAcls => true;
 
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
     {
         var check = new AccessCheck(operation, resource);
         Checks.Enqueue((context.Api, check));
@@ -27,7 +27,7 @@ internal sealed class RecordingAuthorizer : IAuthorizer
         return !Forbids(check, name);
     }
 
-    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
         Allows(context, operation, resource, "some");
 
     /// <summary>Completes when a handler of the API has begun to work.</summary>

@@ -137,7 +137,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         var table = options.Apis is null ? ServedApis.Build(Handlers) : new ApiTable(options.Apis(Handlers));
         Connections = new ConnectionServices(options.Connections, table, Metrics, Payloads, Handlers.Quotas, options.ConnectionTime, NullLogger.Instance)
         {
-            Logins = new AuthenticationServices(new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)), options.ConnectionTime, NullLogger.Instance),
+            Authentication = new AuthenticationServices(new UserDirectory(() => Cluster.Image, (Administrator, AdministratorPassword)), options.ConnectionTime, NullLogger.Instance),
         };
         _logins = options.Logins;
     }
@@ -160,7 +160,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     internal IPEndPoint EndPoint { get; private set; } = new(IPAddress.None, 0);
 
     private IReadOnlyList<ReplicaDescription> Find(RaftGroupId id, TopicPartition name, Term survivedIn) =>
-        TryGet(id, out _) ? _host.Survivors.Describe(id, name, survivedIn) : [];
+        TryGet(id, out _) ? _host.UncleanRecovery.Describe(id, name, survivedIn) : [];
 
     /// <summary>True while cold reads are refused, as on a disk that cannot keep up.</summary>
     internal bool RefusesBlockingWork { get; set; }
@@ -174,7 +174,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     public (long TotalBytes, long UsableBytes) Space => (1000, 400);
 
     public StateMachineReplicaStatus Status => new(
-        PartitionHealth.Healthy,
+        ReplicaHealth.Healthy,
         true,
         new NodeId(1),
         new Term(3),
@@ -214,8 +214,8 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
         return !_hidden.Contains(id) && _host.TryGet(id, out partition);
     }
 
-    public void NoteRefusal(RaftGroupId id, in RecordBatchHeader batch) =>
-        _host.NoteRefusal(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
+    public void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch) =>
+        _host.RecordRejection(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
 
     public bool TryRun(IThreadPoolWorkItem work) => !RefusesBlockingWork && _io.TryRun(new DelegateIoJob(work.Execute));
 
@@ -258,7 +258,7 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
 
     private void Apply(MetadataImage before, MetadataImage after)
     {
-        if (Handlers?.Quotas.Follow(after) == true) Connections.Connections.EndMutes();
+        if (Handlers?.Quotas.ApplyMetadata(after) == true) Connections.Connections.UnmuteAll();
         foreach (var (id, topic) in after.TopicsById)
         {
             var had = before.TryGetTopic(id, out var old) ? old.Partitions.Length : 0;

@@ -97,13 +97,13 @@ internal sealed class TestClusterMetadata : IClusterMetadata
         return new ControllerResponse(await controller(self, request, cancellationToken), LosesFirstAnswers);
     }
 
-    public Task LedAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan patience) => Task.CompletedTask;
+    public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout) => Task.CompletedTask;
 
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
         DecideAsync(machine => machine.DecideCreateInternalTopic(name, NewTopicId(), seedBrokers: 1), cancellationToken);
 
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string askedBy, Action<string>? created, CancellationToken cancellationToken)
+        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken)
     {
         ImmutableArray<NewTopic> topics = [.. names.Select(name => new NewTopic { Name = name, Id = NewTopicId() })];
         var results = await DecideAsync(machine => machine.DecideAutoCreateTopics(topics, seedBrokers: 1), cancellationToken);

@@ -42,15 +42,15 @@ internal sealed class TestMetrics : IRequestMetrics
 
     public void ConnectionOpened(string listener) => Note(() => Opened++);
 
-    public void ConnectionRefused(string listener, string limit) => Note(() => Refusals.Enqueue(limit));
+    public void ConnectionRejected(string listener, string limit) => Note(() => Refusals.Enqueue(limit));
 
     public void ConnectionClosed(string listener, ConnectionCloseReason end) => Note(() => Ends.Enqueue(end));
 
-    public void SoftwareSeen(string name, string version) => Note(() => Software.Enqueue((name, version)));
+    public void SoftwareConnected(string name, string version) => Note(() => Software.Enqueue((name, version)));
 
-    public void SoftwareGone(string name, string version) => Note(() => SoftwareLeft++);
+    public void SoftwareDisconnected(string name, string version) => Note(() => SoftwareLeft++);
 
-    public void RequestAnswered(ApiKey api, ErrorCode error, in RequestTimes times) => Note(() => Answered.Enqueue((api, error)));
+    public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times) => Note(() => Answered.Enqueue((api, error)));
 
     public void Throttled(string quota, TimeSpan pause) => Note(() => Pauses.Enqueue((quota, pause)));
 

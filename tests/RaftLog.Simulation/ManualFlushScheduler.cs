@@ -11,7 +11,7 @@ public sealed class ManualFlushScheduler : IFlushScheduler
     public int Due => _due.Count;
 
     /// <inheritdoc/>
-    public FsyncScheduler? Turns { get; init; }
+    public FsyncScheduler? FsyncScheduler { get; init; }
 
     public void Schedule(IFlushable flushable)
     {

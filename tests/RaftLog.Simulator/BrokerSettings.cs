@@ -20,7 +20,7 @@ internal static class BrokerSettings
         TickInterval = TimeSpan.FromMilliseconds(TickMs),
         FreeDiskBytesMin = 0,
         MaintenanceInterval = TimeSpan.FromSeconds(2),
-        SleepAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
+        QuiesceAfter = TimeSpan.FromMilliseconds(swarm.SleepAfterMs),
         StateIntervalBytes = swarm.StateIntervalBytes,
 
         // Retries after a jump of the clock by years are still retries; what Kafka calls producer.id.expiration.ms is not the point here.

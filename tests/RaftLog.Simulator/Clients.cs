@@ -255,7 +255,7 @@ internal sealed class Clients(
     private void ReadByLease(Node node, int group)
     {
         var partition = node.Partitions[group];
-        if (!partition.Replica.Node.IsLeader || partition.Status.Health > PartitionHealth.DiskFull) return;
+        if (!partition.Replica.Node.IsLeader || partition.Status.Health > ReplicaHealth.DiskFull) return;
         if (!partition.Replica.Node.TryLeaseRead(out var index, node.OverdueTicks))
         {
             world.Statistics.Sometimes("lease refused");
@@ -274,10 +274,10 @@ internal sealed class Clients(
         var partition = node.Partitions[group];
         var status = partition.Status;
         var room = status.HighWatermark - status.LogStartOffset;
-        if (status.Health > PartitionHealth.DiskFull || room <= 0) return;
+        if (status.Health > ReplicaHealth.DiskFull || room <= 0) return;
         var from = status.LogStartOffset + world.Random.NextInt64(room);
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
-        if (read.Status is ReadStatus.StorageError or ReadStatus.Damaged && node.IsDamageExpected[group]) world.Statistics.Sometimes("damage found by a reader");
+        if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsDamageExpected[group]) world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;
         if (read.Status is ReadStatus.Ok or ReadStatus.NotInMemory && !(batches?.EndOffset > from))
             throw new ViolationException("ConsumersNeverStall", $"node {node.Id} {groups[group]} has nothing for a consumer at {from}, below {status.HighWatermark}");

@@ -24,7 +24,7 @@ public sealed partial class Cluster
         foreach (var group in offline)
         {
             if (MustElect(group)) throw new ViolationException(nameof(GroupsWithTheirDataElect), _convergence.Leaderless(group));
-            var best = _nodes.Where(node => node.Replicas[group] is { Health: PartitionHealth.Healthy, Store.LastIndex.Value: > 0 } && !node.IsBeyondRepair(group))
+            var best = _nodes.Where(node => node.Replicas[group] is { Health: ReplicaHealth.Healthy, Store.LastIndex.Value: > 0 } && !node.IsBeyondRepair(group))
                 .MaxBy(node => GroupsWithTheirDataElect.EndOf(node.Replicas[group]));
             _world.Statistics.Sometimes(best is null ? "no log left" : "unclean election");
             if (best is null) _unrecoverable.Add(group);

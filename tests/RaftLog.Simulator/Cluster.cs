@@ -368,7 +368,7 @@ public sealed partial class Cluster
         node.Disk.CapacityBytes = null;
         node.Disk.HealFaults();
         node.Disk.BeforeChange = null;
-        if (node.IsUp && node.Replicas.Any(replica => replica.Health == PartitionHealth.Failed)) node.Crash(losesPower: true);
+        if (node.IsUp && node.Replicas.Any(replica => replica.Health == ReplicaHealth.Failed)) node.Crash(losesPower: true);
         Start(node);
     }
 }

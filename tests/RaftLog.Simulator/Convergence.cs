@@ -26,7 +26,7 @@ internal sealed class Convergence(
             if (reassignments.Unfinished(group, configuration) is { Length: > 0 } unfinished) return $"{groups[group]} {unfinished}";
 
             // One that was removed may still be elected, commits what removes it, and goes.
-            if (!configuration.IsVoter(leader.Member) || led.Health != PartitionHealth.Healthy) return $"{groups[group]} is led by {leader.Id}, which has to hand over";
+            if (!configuration.IsVoter(leader.Member) || led.Health != ReplicaHealth.Healthy) return $"{groups[group]} is led by {leader.Id}, which has to hand over";
             var sound = configuration.Voters.Count(voter => !voter.IsWitness && (!lost.IsLost(group, voter) || lost.IsDecayed(group, voter)));
             if (Math.Min(swarm.MinInSync, configuration.SmallestVoterSet) <= sound && clients.AcknowledgementsOf(group) == acknowledged[group]) return $"{groups[group]} acknowledges nothing";
             if (machines.Find(node => !node.IsWitness && configuration.IsVoter(node.Member) && lost.IsDecayed(group, node.Member)) is { } decayed
@@ -59,7 +59,7 @@ internal sealed class Convergence(
             if (!node.IsUp || node.IsDamageExpected[group] || lost.IsLost(group, node.Member)) return false;
             var replica = node.Partitions[group].Replica;
             var configuration = replica.Node.Configuration;
-            if (replica.Health != PartitionHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter) return false;
+            if (replica.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter) return false;
             if (configuration.IsJoint || configuration.Voters.Count < 2) return false;
         }
 
@@ -79,7 +79,7 @@ internal sealed class Convergence(
     private static string Difference(Node node, Node leader, int group)
     {
         var (own, led) = (node.Partitions[group].Replica, leader.Partitions[group].Replica);
-        if (own.Health != PartitionHealth.Healthy) return $"is {own.Health}";
+        if (own.Health != ReplicaHealth.Healthy) return $"is {own.Health}";
         if (own.Node.LeaderId.Value != leader.Id) return $"follows {own.Node.LeaderId}, not {leader.Id}";
         if (own.CommitIndex != led.CommitIndex || own.Store.LastIndex != led.Store.LastIndex)
             return $"is at {own.CommitIndex} of {own.Store.LastIndex}, the leader at {led.CommitIndex} of {led.Store.LastIndex}";

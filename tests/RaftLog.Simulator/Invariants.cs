@@ -76,9 +76,9 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     /// <summary>A witness knows the terms of what is committed and no records, and never asks for votes (ADR 0012).</summary>
     private void CheckWitness(Node node, RaftReplica group, int at)
     {
-        if (group.Health != PartitionHealth.Healthy && !node.IsDying && !IsOvertaken(group, at) && !MayBe(node, at, group.Health))
+        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !IsOvertaken(group, at) && !MayBe(node, at, group.Health))
             throw new ViolationException("NoReplicaFails", $"witness {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
-        if (group.Health >= PartitionHealth.Failed) return;
+        if (group.Health >= ReplicaHealth.Failed) return;
         group.Node.Validate();
         if (group.Node.Role != RaftRole.Follower) throw new ViolationException("WitnessesFollow", $"witness {node.Id} {group.Id} is {group.Node.Role}");
         if (group.Store.EndOffset != group.Store.FirstOffset)
@@ -94,7 +94,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     /// <summary>In memory mode a power cut may take from all copies what a witness still knows of; once they have a leader, it begins anew.</summary>
     private bool IsOvertaken(RaftReplica group, int at)
     {
-        if (!MayLoseEntries(at) || group.Store.Damage is not { Kind: CorruptionKind.Overtaken }) return false;
+        if (!MayLoseEntries(at) || group.Store.Corruption is not { Kind: CorruptionKind.Diverged }) return false;
         world.Statistics.Sometimes("witness overtaken");
         return true;
     }
@@ -103,13 +103,13 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     {
         var group = partition.Replica;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
-        if (group.Corruption.Damage is { Kind: CorruptionKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
-        if (group.Health != PartitionHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
-        if (group.Health > PartitionHealth.Failed) return;
-        if (group.Health == PartitionHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
-        else if (group.Health == PartitionHealth.DiskFull) _full.Add((node.Id, at));
+        if (group.Corruption.Detected is { Kind: CorruptionKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
+        if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
+        if (group.Health > ReplicaHealth.Failed) return;
+        if (group.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
+        else if (group.Health == ReplicaHealth.DiskFull) _full.Add((node.Id, at));
         var core = group.Node;
-        if (group.Health != PartitionHealth.Failed) core.Validate();
+        if (group.Health != ReplicaHealth.Failed) core.Validate();
         ref var seen = ref System.Runtime.InteropServices.CollectionsMarshal.GetValueRefOrAddDefault(_seen, (node.Id, at), out _);
         if (seen.Group != group) seen = new Seen { Group = group, Commit = group.Store.FirstIndex - 1, LastIndex = group.Store.LastIndex };
         var isReconfigured = !ReferenceEquals(seen.Configuration, core.Configuration);
@@ -147,18 +147,18 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         committed.StartsAt(node, group, start);
     }
 
-    private bool MayBe(Node node, int group, PartitionHealth health)
+    private bool MayBe(Node node, int group, ReplicaHealth health)
     {
         switch (health)
         {
-            case PartitionHealth.DiskFull:
+            case ReplicaHealth.DiskFull:
                 world.Statistics.Sometimes("disk full");
                 return world.Now < node.FullDiskUntil;
-            case PartitionHealth.Failed when node.MayHaveFailed || node.IsDamageExpected[group]:
+            case ReplicaHealth.Failed when node.MayHaveFailed || node.IsDamageExpected[group]:
                 world.Statistics.Sometimes("replica failed by a sync");
                 ReplicaFailed?.Invoke(node);
                 return true;
-            case PartitionHealth.Damaged when node.IsDamageExpected[group]:
+            case ReplicaHealth.Damaged when node.IsDamageExpected[group]:
                 world.Statistics.Sometimes("replica damaged");
                 return true;
             default: return false;
@@ -245,7 +245,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         var committed = Committed[group.Id];
         foreach (var voter in nodes.Where(each => each is { IsUp: true, IsWitness: false } && group.Node.Configuration.IsVoter(each.Member)))
         {
-            if (voter.Replicas[at] is { Health: PartitionHealth.Healthy } other && other.Node.Term == group.Node.Term && committed.HeldBy(other) > committed.HeldBy(group))
+            if (voter.Replicas[at] is { Health: ReplicaHealth.Healthy } other && other.Node.Term == group.Node.Term && committed.HeldBy(other) > committed.HeldBy(group))
                 throw new ViolationException("BestRemainingLogLeads", $"node {node.Id} leads {group.Id} without committed entries that node {voter.Id} has");
         }
 
@@ -263,7 +263,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     private void CheckQuorum(Node node, RaftNode core, int at, in Seen seen)
     {
         var since = world.Now - QuorumWindow;
-        if (seen.LedSince > since || seen.ConfiguredAt > since || node.TicksResumeAt > since || core.IsAsleep || node.Partitions[at].Replica.Health == PartitionHealth.Failed) return;
+        if (seen.LedSince > since || seen.ConfiguredAt > since || node.TicksResumeAt > since || core.IsAsleep || node.Partitions[at].Replica.Health == ReplicaHealth.Failed) return;
         if (IsHeard(node, core.Configuration.Voters, at, since) && IsHeard(node, core.Configuration.OutgoingVoters, at, since)) return;
         throw new ViolationException("LeadersHaveQuorum", $"node {node.Id} leads group {at} in term {core.Term} without its quorum of {core.Configuration}, heard at {string.Join(", ", nodes.Select(peer => node.HeardAt(at, peer.Member.Node) / World.Ms(1)))} ms");
     }

@@ -196,10 +196,10 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             network.SendBare(node, to, counts: false, peer => peer.Host?.HeartbeatReceived(new NodeId(node.Id), incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var (incarnation, agreed) = (node.IncarnationId, tie);
-            network.SendBare(node, to, counts: true, peer => peer.Host?.SleepReceived(new NodeId(node.Id), incarnation, step, agreed));
+            network.SendBare(node, to, counts: true, peer => peer.Host?.QuiesceReceived(new NodeId(node.Id), incarnation, step, agreed));
         }
 
         public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>

@@ -163,8 +163,8 @@ internal sealed class Node
         for (var i = 0; i < Replicas.Length; i++)
         {
             var health = Replicas[i].Health;
-            if (health < PartitionHealth.Failed || FindOpen(Replicas[i].Id, out var partition) is not { } fresh || fresh == Replicas[i]) continue;
-            _world.Statistics.Sometimes(health == PartitionHealth.Failed ? "failed replica opened again" : "damaged replica opened again");
+            if (health < ReplicaHealth.Failed || FindOpen(Replicas[i].Id, out var partition) is not { } fresh || fresh == Replicas[i]) continue;
+            _world.Statistics.Sometimes(health == ReplicaHealth.Failed ? "failed replica opened again" : "damaged replica opened again");
             (_durable[i], _last[i], _suspectAtStop[i]) = (Promised(i, losesPower: false), Replicas[i].Store.LastIndex, null);
             Replicas[i] = fresh;
             if (partition is not null) Partitions[i] = partition;
@@ -228,7 +228,7 @@ internal sealed class Node
     /// </summary>
     internal void Stop()
     {
-        var suspect = Array.ConvertAll(Replicas, replica => replica.Health == PartitionHealth.Healthy ? replica.Node.IsSuspect : (bool?)null);
+        var suspect = Array.ConvertAll(Replicas, replica => replica.Health == ReplicaHealth.Healthy ? replica.Node.IsSuspect : (bool?)null);
         var isClean = false;
         try
         {
@@ -376,7 +376,7 @@ internal sealed class Node
 
     /// <summary>True as long as the next start takes the replica for one that is being refilled, or may have lost something.</summary>
     internal bool IsRefillOnRecord(int group) =>
-        _journal is not { IsSettled: true, Failure: null } || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
+        _journal is not { IsFullySynced: true, Failure: null } || (FlagsOnRecord(Replicas[group].Store.Group) & (ReplicaFlags.Refilling | ReplicaFlags.Suspect)) != 0;
 
     private ReplicaFlags FlagsOnRecord(RaftGroupId group) => JournalRecovery.Run(Disk, StateJournal.Path, _uuid).States.GetValueOrDefault(group).Flags;
 
@@ -456,7 +456,7 @@ internal sealed class Node
             for (var i = 0; i < groups.Count; i++) Host.OpenWitness(groups[i], new TopicPartition("t", i), FirstVoters(i));
         }
 
-        age.Settle();
+        age.ClearRollback();
         (Partitions, Replicas) = (opened, [.. groups.Select(id => FindOpen(id, out _)!)]);
         for (var i = 0; i < Replicas.Length; i++) CheckWhatWasDurable(i);
 
@@ -474,9 +474,9 @@ internal sealed class Node
     /// <summary>As the broker does before it opens a replica.</summary>
     private void Follow(RaftGroupId group, TopicPartition name, Member survivor, Term term)
     {
-        if (survivor == Member) Host!.Survivors.GoOnAlone(group, name, term);
-        else if (!IsWitness) Host!.Survivors.Follow(group, name, term, isLed: true, isWanted: true);
-        else if (Host!.Survivors.IsOutdated(group.ForWitness, term)) Host.DeleteExcludedWitness(group, name, term);
+        if (survivor == Member) Host!.UncleanRecovery.ContinueAsSoleVoter(group, name, term);
+        else if (!IsWitness) Host!.UncleanRecovery.Follow(group, name, term, hasLeader: true, isAssigned: true);
+        else if (Host!.UncleanRecovery.IsOutdated(group.ForWitness, term)) Host.DeleteExcludedWitness(group, name, term);
     }
 
     private RaftReplica? FindOpen(RaftGroupId group, out Partition? partition)
@@ -524,10 +524,10 @@ internal sealed class Node
     private DirectoryGeneration DistrustACopy(ReplicationHost host, StateJournal journal)
     {
         var age = DirectoryGeneration.Load(Disk);
-        host.Doubt.IsForgetful = age.IsForgetful;
-        if (age.Doubt is not null)
+        host.Rollback.MayHaveLostReplicas = age.MayHaveLostReplicas;
+        if (age.RollbackEvidence is not null)
         {
-            host.Doubt.DistrustAllAsync();
+            host.Rollback.MarkAllSuspectAsync();
             while (journal.Flush())
             {
             }
@@ -535,7 +535,7 @@ internal sealed class Node
             if (journal.Failure is { } failure) throw failure;
         }
 
-        age.Grow();
+        age.Increment();
         RolledBackAt = null;
         return age;
     }
@@ -556,7 +556,7 @@ internal sealed class Node
     private (LogIndex Index, Term Term) Promised(int group, bool losesPower)
     {
         var log = Replicas[group].Store;
-        if (log.Damage is not null || (losesPower && _swarm.MemoryGroups[group] && !IsWitness) || log.AckableIndex < log.FirstIndex) return default;
+        if (log.Corruption is not null || (losesPower && _swarm.MemoryGroups[group] && !IsWitness) || log.AckableIndex < log.FirstIndex) return default;
         return (log.AckableIndex, log.TermAt(log.AckableIndex));
     }
 
@@ -566,7 +566,7 @@ internal sealed class Node
         var (index, term) = _durable[group];
         var log = Replicas[group].Store;
         if (log.LastIndex < _last[group]) _world.Statistics.Sometimes("crash lost what was not flushed");
-        if (log.Damage is not null || IsDamageExpected[group]) return;
+        if (log.Corruption is not null || IsDamageExpected[group]) return;
         if (_suspectAtStop[group] == false && Replicas[group].Node.IsSuspect)
             throw new ViolationException("CleanStopsLeaveNoDoubt", $"node {Id} group {group} is suspect after a stop in order");
         if (index == LogIndex.Zero) return;

@@ -34,7 +34,7 @@ public sealed class RealFilesTests
         var checkpoint = killed.Log.Close();
         var reopened = new LogHarness(new PosixDisk(folder.Path), checkpoint: checkpoint);
 
-        Assert.Equal((RecoveryOutcome.Clean, 44), (reopened.Recovered.Verdict, reopened.Log.LastIndex.Value));
+        Assert.Equal((RecoveryOutcome.Clean, 44), (reopened.Recovered.Outcome, reopened.Log.LastIndex.Value));
         Assert.Equal(contents, reopened.Contents());
         reopened.Log.Close();
         log.Log.Close();

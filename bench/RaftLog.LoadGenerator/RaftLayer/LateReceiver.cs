@@ -15,7 +15,7 @@ internal sealed class LateReceiver : IPeerReceiver
 
     public void HeartbeatReceived(NodeId from, Guid incarnation, SleepDigest digest) => Receiver.HeartbeatReceived(from, incarnation, digest);
 
-    public void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) => Receiver.SleepReceived(from, incarnation, step, tie);
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie) => Receiver.QuiesceReceived(from, incarnation, step, tie);
 
     public void PeerUnreachable(NodeId peer) => Receiver.PeerUnreachable(peer);
 

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Acls;
 /// <summary><c>raftlog acl list</c></summary>
 internal sealed class AclList : Verb
 {
-    private readonly AclCommandOptions _words = new();
+    private readonly AclCommandOptions _aclOptions = new();
 
     public AclList()
         : base(
@@ -13,13 +13,13 @@ internal sealed class AclList : Verb
             "raftlog acl list --user alice --topic orders")
     {
         Aliases.Add("ls");
-        foreach (var option in _words.Subjects) Add(option);
+        foreach (var option in _aclOptions.PrincipalAndResourceOptions) Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
-        var applies = _words.Applying(run);
-        var rules = await (await run.ConnectAsync()).Admin.ListAclsAsync(ct: run.Token).Where(applies).ToListAsync(run.Token);
-        run.Output.List("AclList", rules.Select(AclCommandOptions.RowOf), "No matching ACLs found. To add ACLs: raftlog acl add --help");
+        var applies = _aclOptions.CreateListFilter(run);
+        var acls = await (await run.ConnectAsync()).Admin.ListAclsAsync(ct: run.Token).Where(applies).ToListAsync(run.Token);
+        run.Output.List("AclList", acls.Select(AclCommandOptions.RowOf), "No matching ACLs found. To add ACLs: raftlog acl add --help");
     }
 }

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Acls;
 /// <summary><c>raftlog acl remove</c></summary>
 internal sealed class AclRemove : Verb
 {
-    private readonly AclCommandOptions _words = new();
+    private readonly AclCommandOptions _aclOptions = new();
 
     public AclRemove()
         : base(
@@ -12,20 +12,20 @@ internal sealed class AclRemove : Verb
             "raftlog acl remove --user alice --producer --topic orders",
             "raftlog acl remove --user alice --dry-run")
     {
-        foreach (var option in _words.All) Add(option);
+        foreach (var option in _aclOptions.All) Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
-        var isNamed = _words.Named(run);
+        var matches = _aclOptions.CreateRemoveFilter(run);
         var admin = (await run.ConnectAsync()).Admin;
-        var rules = await admin.ListAclsAsync(ct: run.Token).Where(isNamed).ToListAsync(run.Token);
-        if (rules.Count == 0)
+        var acls = await admin.ListAclsAsync(ct: run.Token).Where(matches).ToListAsync(run.Token);
+        if (acls.Count == 0)
             throw new CliException(ExitCode.NotFound, "Nothing was removed.", "No ACL matches these names, pattern type and permission exactly.", "raftlog acl list");
 
         // Use one exact filter per ACL, so that only the displayed ACLs are deleted.
-        var what = DisplayFormat.Count(rules.Count, "ACL");
+        var summary = DisplayFormat.Count(acls.Count, "ACL");
         await run.ConfirmAndApplyAsync("AclRemove", new Change(
-            $"remove {what}", $"Removed {what}.", new Row { { "rules", Cell.Table(rules.Select(AclCommandOptions.RowOf)) } }, () => admin.DeleteAclsAsync([.. rules.Select(AclFilter.Of)], run.Token)));
+            $"remove {summary}", $"Removed {summary}.", new Row { { "rules", Cell.Table(acls.Select(AclCommandOptions.RowOf)) } }, () => admin.DeleteAclsAsync([.. acls.Select(AclFilter.Of)], run.Token)));
     }
 }

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Benchmarks;
 /// <summary><c>raftlog bench consume</c></summary>
 internal sealed class BenchConsume : Verb
 {
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic. No consumer group is used, so no offsets are committed.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic. No consumer group is used, so no offsets are committed.");
     private readonly Option<int?> _records = Values.Number("--records", "Stop after N records. Default: stop at the end of the topic.", 1, int.MaxValue, "-n");
 
     public BenchConsume()
@@ -17,13 +17,13 @@ internal sealed class BenchConsume : Verb
     {
         var (client, limit) = (await run.ConnectAsync(), run.Get(_records));
         await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
-        await using var reader = SizeAndTimeDeserializer.ReaderOf(client, run.Get(_topic));
-        var tally = new BenchStatistics(run.Terminal);
+        await using var reader = SizeAndTimeDeserializer.CreateReader(client, run.Get(_topic));
+        var statistics = new BenchStatistics(run.Terminal);
         await foreach (var record in reader.ReadAsync(Position.Earliest, Position.End, run.Token))
         {
-            if (tally.Count(record.Key.Bytes + record.Value.Bytes, since: null) == limit) break;
+            if (statistics.Record(record.Key.Bytes + record.Value.Bytes, scheduledAt: null) == limit) break;
         }
 
-        run.Output.Item("BenchConsume", tally.ToRow());
+        run.Output.Item("BenchConsume", statistics.ToRow());
     }
 }

@@ -12,27 +12,27 @@ internal sealed class BenchProduce() : WritingBench(
 {
     protected override string Kind => "BenchProduce";
 
-    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load)
+    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload workload)
     {
         // Acknowledgements are ordered only within a partition. The producer's buffer limit bounds these queues.
-        var lines = Enumerable.Range(0, load.Partitions).Select(static _ => Channel.CreateUnbounded<(Delivery, long)>(new() { SingleReader = true, SingleWriter = true })).ToList();
-        var tally = new BenchStatistics(run.Terminal);
-        await ConcurrentLoops.RunAsync([WriteAsync, .. lines.Select(line => (Func<CancellationToken, Task>)(ct => WatchAsync(line.Reader, ct)))], run.Token);
-        return tally.ToRow();
+        var queues = Enumerable.Range(0, workload.Partitions).Select(static _ => Channel.CreateUnbounded<(Delivery, long)>(new() { SingleReader = true, SingleWriter = true })).ToList();
+        var statistics = new BenchStatistics(run.Terminal);
+        await ConcurrentLoops.RunAsync([WriteAsync, .. queues.Select(queue => (Func<CancellationToken, Task>)(ct => RecordAcksAsync(queue.Reader, ct)))], run.Token);
+        return statistics.ToRow();
 
         async Task WriteAsync(CancellationToken ct)
         {
-            await load.WriteAsync(producer, (partition, delivery, due) => lines[partition].Writer.TryWrite((delivery, due)), ct);
-            lines.ForEach(static line => line.Writer.Complete());
+            await workload.WriteAsync(producer, (partition, delivery, due) => queues[partition].Writer.TryWrite((delivery, due)), ct);
+            queues.ForEach(static queue => queue.Writer.Complete());
         }
 
-        async Task WatchAsync(ChannelReader<(Delivery, long)> line, CancellationToken ct)
+        async Task RecordAcksAsync(ChannelReader<(Delivery, long)> queue, CancellationToken ct)
         {
-            await foreach (var (delivery, due) in line.ReadAllAsync(ct))
+            await foreach (var (delivery, due) in queue.ReadAllAsync(ct))
             {
                 if (delivery.IsCompleted) await delivery;
                 else await delivery.AsTask(ct);
-                tally.Count(load.RecordBytes, due);
+                statistics.Record(workload.RecordBytes, due);
             }
         }
     }

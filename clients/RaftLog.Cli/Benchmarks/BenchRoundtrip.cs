@@ -10,35 +10,35 @@ internal sealed class BenchRoundtrip() : WritingBench(
 {
     protected override string Kind => "BenchRoundtrip";
 
-    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load)
+    protected override async Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload workload)
     {
-        await using var reader = SizeAndTimeDeserializer.ReaderOf(client, load.Topic);
-        var warm = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var reader = SizeAndTimeDeserializer.CreateReader(client, workload.Topic);
+        var warmedUp = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Row? result = null;
         await ConcurrentLoops.RunAsync([WriteAsync, ReadAsync], run.Token);
         return result!; // set by ReadAsync after the last record
 
         async Task WriteAsync(CancellationToken ct)
         {
-            await warm.Task.WaitAsync(ct);
-            await load.WriteAsync(producer, enqueued: null, ct);
+            await warmedUp.Task.WaitAsync(ct);
+            await workload.WriteAsync(producer, enqueued: null, ct);
         }
 
         async Task ReadAsync(CancellationToken ct)
         {
-            BenchStatistics? tally = null;
-            var cold = load.Partitions;
+            BenchStatistics? statistics = null;
+            var warmUpRecordsLeft = workload.Partitions;
             await foreach (var record in reader.ReadAsync(Position.Earliest, until: null, ct))
             {
-                if (tally is null)
+                if (statistics is null)
                 {
-                    if (--cold > 0) continue;
-                    tally = new BenchStatistics(run.Terminal);
-                    warm.SetResult();
+                    if (--warmUpRecordsLeft > 0) continue;
+                    statistics = new BenchStatistics(run.Terminal);
+                    warmedUp.SetResult();
                 }
-                else if (tally.Count(record.Value.Bytes, record.Value.Due) == load.Records)
+                else if (statistics.Record(record.Value.Bytes, record.Value.Due) == workload.Records)
                 {
-                    result = tally.ToRow();
+                    result = statistics.ToRow();
                     return;
                 }
             }

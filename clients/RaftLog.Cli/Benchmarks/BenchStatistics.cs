@@ -16,11 +16,11 @@ internal sealed class BenchStatistics(Terminal terminal)
     private long _bytes;
 
     /// <param name="bytes">The size of the record's value.</param>
-    /// <param name="since">The scheduled send time as a <see cref="Stopwatch"/> timestamp, or null if only throughput is measured.</param>
+    /// <param name="scheduledAt">The scheduled send time as a <see cref="Stopwatch"/> timestamp, or null if only throughput is measured.</param>
     /// <returns>The number of records counted so far.</returns>
-    internal long Count(int bytes, long? since)
+    internal long Record(int bytes, long? scheduledAt)
     {
-        var latency = since is { } due ? Math.Clamp((long)Stopwatch.GetElapsedTime(due).TotalMicroseconds, 1, MicrosecondsMax) : 0;
+        var latency = scheduledAt is { } due ? Math.Clamp((long)Stopwatch.GetElapsedTime(due).TotalMicroseconds, 1, MicrosecondsMax) : 0;
         lock (_gate)
         {
             if (latency > 0) _microseconds.RecordValue(latency);
@@ -41,7 +41,7 @@ internal sealed class BenchStatistics(Terminal terminal)
             { "sizeBytes", Cell.Bytes(_bytes) },
             { "elapsedMs", elapsed },
             { "recordsPerSecond", Math.Round(_records / elapsed.TotalSeconds, 1) },
-            { "bytesPerSecond", ((Cell)bytesPerSecond).Reading(DisplayFormat.Bytes(bytesPerSecond)) },
+            { "bytesPerSecond", ((Cell)bytesPerSecond).WithText(DisplayFormat.Bytes(bytesPerSecond)) },
         };
         if (_microseconds.TotalCount == 0) return row;
         var percentiles = ((double[])[50, 90, 99, 99.9, 100]).Select(percentile =>

@@ -24,11 +24,11 @@ internal sealed record BenchWorkload(string Topic, int Partitions, int Records, 
     {
         var value = new byte[RecordBytes];
         Random.Shared.NextBytes(value);
-        var pace = new SendSchedule(PerSecond);
+        var schedule = new SendSchedule(PerSecond);
         for (var record = 0; record < Records; record++)
         {
             ct.ThrowIfCancellationRequested();
-            var (due, partition) = (await pace.DueAsync(record, ct), record % Partitions);
+            var (due, partition) = (await schedule.WaitUntilDueAsync(record, ct), record % Partitions);
             BinaryPrimitives.WriteInt64BigEndian(value, due);
             var delivery = await producer.EnqueueAsync(Topic, null, value, new RecordOptions { Partition = partition }, ct);
             enqueued?.Invoke(partition, delivery, due);

@@ -6,18 +6,18 @@ internal static class ConcurrentLoops
     /// <summary>Waits for all loops. If one fails, cancels the others and rethrows that failure.</summary>
     internal static async Task RunAsync(IEnumerable<Func<CancellationToken, Task>> loops, CancellationToken ct)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        await Task.WhenAll(loops.Select(loop => Task.Run(() => WatchAsync(loop), CancellationToken.None)));
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        await Task.WhenAll(loops.Select(loop => Task.Run(() => RunOrCancelOthersAsync(loop), CancellationToken.None)));
 
-        async Task WatchAsync(Func<CancellationToken, Task> loop)
+        async Task RunOrCancelOthersAsync(Func<CancellationToken, Task> loop)
         {
             try
             {
-                await loop(end.Token);
+                await loop(cancellation.Token);
             }
             catch
             {
-                await end.CancelAsync();
+                await cancellation.CancelAsync();
                 throw;
             }
         }

@@ -10,20 +10,20 @@ namespace RaftLog.Cli.Benchmarks;
 internal sealed class SendSchedule(int? perSecond)
 {
     private readonly long _start = Stopwatch.GetTimestamp();
-    private long _awake;
+    private long _lastWakeUp;
 
     /// <summary>Waits until a record is due, and returns its scheduled time as a <see cref="Stopwatch"/> timestamp.</summary>
-    internal async ValueTask<long> DueAsync(int record, CancellationToken ct)
+    internal async ValueTask<long> WaitUntilDueAsync(int record, CancellationToken ct)
     {
         if (perSecond is not { } rate) return Stopwatch.GetTimestamp();
         var due = _start + (long)((double)record * Stopwatch.Frequency / rate);
-        while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is { Ticks: > 0 } early)
+        while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is { Ticks: > 0 } remaining)
         {
-            await Task.Delay((int)Math.Ceiling(early.TotalMilliseconds), ct);
-            _awake = Stopwatch.GetTimestamp();
+            await Task.Delay((int)Math.Ceiling(remaining.TotalMilliseconds), ct);
+            _lastWakeUp = Stopwatch.GetTimestamp();
         }
 
         // Do not count a late timer as cluster latency.
-        return Math.Max(due, _awake);
+        return Math.Max(due, _lastWakeUp);
     }
 }

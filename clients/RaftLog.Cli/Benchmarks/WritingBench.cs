@@ -21,7 +21,7 @@ internal abstract class WritingBench : Verb
     private readonly Option<long?> _size = Values.Size("--size", "The size of each record's value. Default: 1KiB.");
     private readonly Option<int?> _partitions = Values.Number("--partitions", $"The number of partitions. Default: {PartitionsDefault}.", 1, 10_000, "-p");
     private readonly Option<int?> _replicas = Values.Number("--replicas", "The replication factor. Default: the cluster's default.", 1, short.MaxValue, "-r");
-    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Many("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
+    private readonly Option<KeyValuePair<string, string>[]> _configs = Values.Repeatable("--config", "NAME=VALUE", TopicConfigs.Help, TopicConfigs.Parse, "-c");
 
     protected WritingBench(string name, string description, (int Records, int? PerSecond, TimeSpan Linger) defaults, params string[] examples)
         : base(name, $"{description}\nCreates a temporary topic, {TopicPrefix}*, and deletes it afterwards.", examples)
@@ -38,45 +38,45 @@ internal abstract class WritingBench : Verb
     internal sealed override async Task RunAsync(Invocation run)
     {
         var size = run.Get(_size) ?? RecordBytesDefault;
-        if (size is < BenchWorkload.RecordBytesMin or > RecordBytesMax) throw run.WrongUse($"--size must be from {BenchWorkload.RecordBytesMin} bytes to {DisplayFormat.Bytes(RecordBytesMax)}.");
-        var load = new BenchWorkload(
+        if (size is < BenchWorkload.RecordBytesMin or > RecordBytesMax) throw run.UsageError($"--size must be from {BenchWorkload.RecordBytesMin} bytes to {DisplayFormat.Bytes(RecordBytesMax)}.");
+        var workload = new BenchWorkload(
             TopicPrefix + RandomNumberGenerator.GetHexString(8, lowercase: true),
             run.Get(_partitions) ?? PartitionsDefault,
             run.Get(_records) ?? _defaults.Records,
             (int)size,
             run.Get(_rate) ?? _defaults.PerSecond);
-        var topic = new NewTopic(load.Topic) { Partitions = load.Partitions, ReplicationFactor = (short?)run.Get(_replicas), Config = TopicConfigs.Once(run, run.Get(_configs)) };
+        var topic = new NewTopic(workload.Topic) { Partitions = workload.Partitions, ReplicationFactor = (short?)run.Get(_replicas), Config = TopicConfigs.RequireUnique(run, run.Get(_configs)) };
         var client = await run.ConnectAsync();
-        var plan = $"{DisplayFormat.Count(load.Records, "record")}, {DisplayFormat.Bytes(load.Records * size)} in total, to the new topic {load.Topic}";
+        var plan = $"{DisplayFormat.Count(workload.Records, "record")}, {DisplayFormat.Bytes(workload.Records * size)} in total, to the new topic {workload.Topic}";
         if (run.IsDryRun)
         {
-            run.Output.Sentence(Kind, new Row { { "records", load.Records }, { "sizeBytes", Cell.Bytes(load.Records * size) }, { "status", "planned" } }, $"Would write {plan}.");
+            run.Output.ItemWithMessage(Kind, new Row { { "records", workload.Records }, { "sizeBytes", Cell.Bytes(workload.Records * size) }, { "status", "planned" } }, $"Would write {plan}.");
             return;
         }
 
-        var (isCreated, isRefused) = (false, false);
+        var (isCreated, isRejected) = (false, false);
         try
         {
             await client.Admin.CreateTopicAsync(topic, ct: run.Token);
             isCreated = true;
-            run.Terminal.Note($"Writing {plan}.");
+            run.Terminal.WriteInfo($"Writing {plan}.");
             await using var producer = client.CreateProducer<byte[]?, byte[]>(new() { Linger = _defaults.Linger, DisposeTimeout = DisposeTimeout });
-            await load.WarmUpAsync(producer, run.Token);
-            run.Output.Item(Kind, await MeasureAsync(run, client, producer, load));
+            await workload.WarmUpAsync(producer, run.Token);
+            run.Output.Item(Kind, await MeasureAsync(run, client, producer, workload));
         }
         catch (RaftLogException e) when (!isCreated && !e.IsRetriable)
         {
-            isRefused = true;
+            isRejected = true;
             throw;
         }
         finally
         {
-            if (!isRefused) await DeleteAsync(run, client.Admin, load.Topic);
+            if (!isRejected) await DeleteAsync(run, client.Admin, workload.Topic);
         }
     }
 
     /// <summary>Runs the workload. Each partition of the topic already holds one warm-up record.</summary>
-    protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload load);
+    protected abstract Task<Row> MeasureAsync(Invocation run, RaftLogClient client, Producer<byte[]?, byte[]> producer, BenchWorkload workload);
 
     /// <summary>Deletes the topic, even after Ctrl-C.</summary>
     private static async Task DeleteAsync(Invocation run, AdminClient admin, string topic)
@@ -87,7 +87,7 @@ internal abstract class WritingBench : Verb
         }
         catch (RaftLogException e)
         {
-            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.Show(run.Advise($"{Failures.Explain(e).Why} The benchmark topic was not deleted. To delete it: raftlog topic delete {topic}"));
+            if (e.ErrorCode != ErrorCode.UnknownTopicOrPartition) run.Terminal.WriteLines(run.WithConnectionFlags($"{Failures.Translate(e).Reason} The benchmark topic was not deleted. To delete it: raftlog topic delete {topic}"));
         }
     }
 }

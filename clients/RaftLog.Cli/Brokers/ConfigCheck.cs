@@ -16,11 +16,11 @@ internal sealed class ConfigCheck : Verb
     {
         var configuration = sources.Load(run);
         run.Output.Begin("ConfigFindingList");
-        foreach (var error in configuration.Errors) run.Output.Tell(RowOf("error", error), error.ToString());
-        if (!configuration.IsValid) throw ConfigSources.Refusal(configuration);
+        foreach (var error in configuration.Errors) run.Output.AddWithMessage(RowOf("error", error), error.ToString());
+        if (!configuration.IsValid) throw ConfigSources.InvalidConfigError(configuration);
         foreach (var warning in configuration.Warnings.Concat(BrokerOptionsChecks.WarningsOf(configuration.Options)))
-            run.Output.Tell(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
-        run.Terminal.Note(sources.FileOf(run) is { } file ? $"{file} is valid." : $"No {BrokerConfiguration.DefaultFileName} found in the current directory. The configuration is valid without it.");
+            run.Output.AddWithMessage(RowOf("warning", new ConfigError(null, "", warning)), $"warning: {warning}");
+        run.Terminal.WriteInfo(sources.FileOf(run) is { } file ? $"{file} is valid." : $"No {BrokerConfiguration.DefaultFileName} found in the current directory. The configuration is valid without it.");
     }
 
     internal override Task RunAsync(Invocation run)

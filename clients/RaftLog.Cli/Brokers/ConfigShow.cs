@@ -21,7 +21,7 @@ internal sealed class ConfigShow : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var rows = ConfigListing.Of(ConfigSources.Checked(run, _sources.Load(run)))
+        var rows = ConfigListing.Of(ConfigSources.EnsureValid(run, _sources.Load(run)))
             .Where(entry => entry.Source is not null || run.Get(_all))
             .Select(static entry => new Row { { "key", entry.Key }, { "value", entry.Value }, { "source", entry.Source ?? "default" } });
         run.Output.List("BrokerConfigList", rows, "All keys have their default values. To see them, add --all.");

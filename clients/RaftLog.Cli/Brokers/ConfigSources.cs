@@ -16,19 +16,19 @@ internal sealed class ConfigSources
     }
 
     /// <summary>Creates the --set option. Validation is left to the broker's loader, which keeps secrets out of error messages.</summary>
-    internal static Option<string[]> SetOption() => Values.Many("--set", "KEY=VALUE", "Override one broker.yaml key. Can be repeated.", Values.NotEmpty);
+    internal static Option<string[]> SetOption() => Values.Repeatable("--set", "KEY=VALUE", "Override one broker.yaml key. Can be repeated.", Values.NotEmpty);
 
     /// <summary>Returns the configuration if it is valid. Otherwise reports every error, as a compiler does.</summary>
     /// <exception cref="CliException">The configuration is invalid.</exception>
-    internal static BrokerConfiguration Checked(Invocation run, BrokerConfiguration configuration)
+    internal static BrokerConfiguration EnsureValid(Invocation run, BrokerConfiguration configuration)
     {
         if (configuration.IsValid) return configuration;
-        if (configuration.Errors.Count > 1) run.Terminal.Show(configuration.Errors.Select(static error => error.ToString()));
-        throw Refusal(configuration);
+        if (configuration.Errors.Count > 1) run.Terminal.WriteLines(configuration.Errors.Select(static error => error.ToString()));
+        throw InvalidConfigError(configuration);
     }
 
-    internal static CliException Refusal(BrokerConfiguration configuration) => new(
-        ExitCode.WrongUse,
+    internal static CliException InvalidConfigError(BrokerConfiguration configuration) => new(
+        ExitCode.UsageError,
         $"The configuration has {DisplayFormat.Count(configuration.Errors.Count, "error")}.",
         (configuration.Errors.Count > 1 ? "First error: " : "") + configuration.Errors[0],
         "See all keys with their defaults: raftlog broker config show --all");
@@ -37,7 +37,7 @@ internal sealed class ConfigSources
     internal string? FileOf(Invocation run)
     {
         var file = run.Get(_file) ?? (File.Exists(run.CliEnvironment.FullPath(BrokerConfiguration.DefaultFileName)) ? BrokerConfiguration.DefaultFileName : null);
-        return file is null || run.CliEnvironment.Folder == Environment.CurrentDirectory ? file : run.CliEnvironment.FullPath(file);
+        return file is null || run.CliEnvironment.WorkingDirectory == Environment.CurrentDirectory ? file : run.CliEnvironment.FullPath(file);
     }
 
     internal BrokerConfiguration Load(Invocation run) => BrokerConfiguration.Load(FileOf(run), run.CliEnvironment.Variables, run.Get(_settings), new KafkaConfigRules());

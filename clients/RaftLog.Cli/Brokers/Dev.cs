@@ -35,44 +35,44 @@ internal sealed class Dev : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.WrongUse("--ephemeral and --data-dir cannot be used together.");
+        if (run.Get(_ephemeral) && run.Has(_dataDir)) throw run.UsageError("--ephemeral and --data-dir cannot be used together.");
         var folder = run.Get(_ephemeral) ? null : new DevFolder(run.CliEnvironment.FullPath(run.Get(_dataDir) ?? ".raftlog"));
-        var nodes = folder?.NodesFor(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
+        var nodes = folder?.ResolveNodeCount(run.Get(_nodes)) ?? run.Get(_nodes) ?? 1;
         var ports = new DevPorts(_port.Name, "Kafka clients", run.Get(_port) ?? DefaultPort, nodes);
         var adminPorts = new DevPorts(_adminPort.Name, "the console", run.Get(_adminPort) ?? DefaultAdminPort, nodes);
-        if (ports.Overlaps(adminPorts)) throw run.WrongUse($"--port {ports.First} and --admin-port {adminPorts.First} must be at least {nodes} apart, because each broker uses one port from each range.");
+        if (ports.Overlaps(adminPorts)) throw run.UsageError($"--port {ports.First} and --admin-port {adminPorts.First} must be at least {nodes} apart, because each broker uses one port from each range.");
         var options = new DevOptions(nodes, ports, adminPorts, folder).Read(run, run.Get(_settings));
-        var what = $"{DisplayFormat.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
+        var summary = $"{DisplayFormat.Count(nodes, "broker")}, data in {folder?.Location ?? "memory"}";
         if (run.IsDryRun)
         {
-            run.Output.Sentence("DevCluster", new Row { { "brokers", nodes }, { "dataDir", folder?.Location }, { "status", "planned" } }, $"Would run {what}.");
+            run.Output.ItemWithMessage("DevCluster", new Row { { "brokers", nodes }, { "dataDir", folder?.Location }, { "status", "planned" } }, $"Would run {summary}.");
             return;
         }
 
         DevPorts.RequireFree(ports, adminPorts);
-        folder?.Make(nodes);
+        folder?.Create(nodes);
         await using var cluster = await DevCluster.StartAsync(options, run.Terminal, run.Token);
-        Announce(run, cluster.Brokers, what, folder);
+        PrintReadyMessage(run, cluster.Brokers, summary, folder);
         try
         {
-            await cluster.WatchAsync(run.Token);
+            await cluster.WaitForFailureAsync(run.Token);
         }
         catch (OperationCanceledException) when (run.IsInterrupted)
         {
-            run.Terminal.Note("Stopping.");
+            run.Terminal.WriteInfo("Stopping.");
         }
     }
 
-    private static void Announce(Invocation run, IReadOnlyList<BrokerServer> brokers, string what, DevFolder? folder)
+    private static void PrintReadyMessage(Invocation run, IReadOnlyList<BrokerServer> brokers, string summary, DevFolder? folder)
     {
         var servers = string.Join(',', brokers.Select(static broker => ReadyLine.Reachable(broker.KafkaEndpoints[0])));
         var console = ReadyLine.AdminUrl(brokers[0].AdminEndpoint);
         var first = ReadyLine.Reachable(brokers[0].KafkaEndpoints[0]);
-        var raftlog = LeadsHere(run, first) ? "raftlog" : $"raftlog -b {first}";
+        var raftlog = IsDefaultTarget(run, first) ? "raftlog" : $"raftlog -b {first}";
         var row = new Row { { "brokers", brokers.Count }, { "dataDir", folder?.Location }, { "status", "done" }, { "bootstrapServers", servers }, { "consoleUrl", console } };
-        run.Output.Sentence("DevCluster", row, run.Terminal.IsQuiet ? [servers] :
+        run.Output.ItemWithMessage("DevCluster", row, run.Terminal.IsQuiet ? [servers] :
         [
-            $"RaftLog {BuildIdentity.Version} is ready: {what}",
+            $"RaftLog {BuildIdentity.Version} is ready: {summary}",
             "",
             $"  Kafka    {servers}",
             $"  Console  {console}",
@@ -83,17 +83,17 @@ internal sealed class Dev : Verb
             $"  {raftlog} consume greetings",
             "",
         ]);
-        run.Terminal.Note("Press Ctrl-C to stop.");
+        run.Terminal.WriteInfo("Press Ctrl-C to stop.");
     }
 
     /// <summary>
     /// True if the default connection settings point to this broker. The printed examples must not write to another cluster from the user's profile.
     /// </summary>
-    private static bool LeadsHere(Invocation run, string broker)
+    private static bool IsDefaultTarget(Invocation run, string broker)
     {
         try
         {
-            return ConnectionSettings.Of(run) is { All.Count: 0 } settings && settings.BootstrapServers == broker;
+            return ConnectionSettings.Resolve(run) is { All.Count: 0 } settings && settings.BootstrapServers == broker;
         }
         catch (CliException)
         {

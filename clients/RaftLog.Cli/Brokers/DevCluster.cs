@@ -11,7 +11,7 @@ namespace RaftLog.Cli.Brokers;
 internal sealed class DevCluster : IAsyncDisposable
 {
     /// <summary>Short, because all brokers stop together and none can take over leadership.</summary>
-    private static readonly TimeSpan Drain = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1);
 
     private DevCluster(IEnumerable<BrokerServer> brokers) => Brokers = [.. brokers];
 
@@ -21,7 +21,7 @@ internal sealed class DevCluster : IAsyncDisposable
     internal static async Task<DevCluster> StartAsync(IReadOnlyList<BrokerOptions> options, Terminal terminal, CancellationToken ct)
     {
         var peers = new MemoryPeers();
-        using var all = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var starts = options.Select(StartOneAsync).ToList();
         try
         {
@@ -46,12 +46,12 @@ internal sealed class DevCluster : IAsyncDisposable
             };
             try
             {
-                return await BrokerServer.StartAsync(broker, dependencies, all.Token);
+                return await BrokerServer.StartAsync(broker, dependencies, cancellation.Token);
             }
             catch
             {
                 // The other brokers would wait for this one forever.
-                await all.CancelAsync();
+                await cancellation.CancelAsync();
                 throw;
             }
         }
@@ -59,11 +59,11 @@ internal sealed class DevCluster : IAsyncDisposable
 
     /// <summary>Waits until the token is cancelled or a broker fails.</summary>
     /// <exception cref="CliException">A broker failed.</exception>
-    internal async Task WatchAsync(CancellationToken ct)
+    internal async Task WaitForFailureAsync(CancellationToken ct)
     {
         var ended = await Task.WhenAny(Brokers.Select(static broker => broker.Completion)).WaitAsync(ct);
         throw new CliException(ExitCode.Failed, "A broker has failed.", ended.Exception?.InnerException?.Message ?? "The broker stopped unexpectedly.", "Fix the problem, then run the command again.");
     }
 
-    public async ValueTask DisposeAsync() => await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(Drain)));
+    public async ValueTask DisposeAsync() => await Task.WhenAll(Brokers.Select(static broker => broker.StopAsync(DrainTimeout)));
 }

@@ -25,8 +25,8 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
     internal List<BrokerOptions> Read(Invocation run, string[] settings)
     {
         if (settings.Select(static setting => setting.Split('.', '=')[0].Trim()).Intersect(FixedSections, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } section)
-            throw run.WrongUse($"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run");
-        return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.Checked(run, Parse(node, settings)).Options)];
+            throw run.UsageError($"--set cannot override the {section} section of a development broker. For a fully configurable broker, use: raftlog broker run");
+        return [.. Enumerable.Range(1, Nodes).Select(node => ConfigSources.EnsureValid(run, Parse(node, settings)).Options)];
     }
 
     internal BrokerConfiguration Parse(int node, string[] settings) => BrokerConfiguration.Parse("", "", [], [.. SettingsOf(node), .. settings], new KafkaConfigRules());
@@ -35,10 +35,10 @@ internal sealed record DevOptions(int Nodes, DevPorts Ports, DevPorts AdminPorts
     {
         var replicas = Math.Min(Nodes, ReplicasMax);
         yield return $"node.id={node}";
-        yield return $"node.dataDir={Folder?.OfNode(node) ?? NodeOptions.InMemoryDataDir}";
+        yield return $"node.dataDir={Folder?.DirectoryOf(node) ?? NodeOptions.InMemoryDataDir}";
         yield return "cluster.name=dev";
-        yield return $"listeners.0.port={Ports.OfNode(node)}";
-        yield return $"admin.port={AdminPorts.OfNode(node)}";
+        yield return $"listeners.0.port={Ports.PortOf(node)}";
+        yield return $"admin.port={AdminPorts.PortOf(node)}";
         yield return "logging.level=warn";
         yield return $"topicDefaults.{BrokerConfigs.DefaultReplicationFactor}={replicas}";
         yield return $"groups.{BrokerConfigs.OffsetsTopicReplicationFactor}={replicas}";

@@ -12,7 +12,7 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
 {
     private IEnumerable<int> Fixed => First == 0 ? [] : Enumerable.Range(First, Nodes);
 
-    internal int OfNode(int node) => First == 0 ? 0 : First + node - 1;
+    internal int PortOf(int node) => First == 0 ? 0 : First + node - 1;
 
     internal bool Overlaps(DevPorts other) => Fixed.Intersect(other.Fixed).Any();
 
@@ -38,13 +38,13 @@ internal sealed record DevPorts(string Option, string Purpose, int First, int No
         {
             try
             {
-                using var trial = ListenEndPoint.Localhost(port);
-                trial.Open();
+                using var probe = ListenEndPoint.Localhost(port);
+                probe.Open();
             }
             catch (ListenException e)
             {
                 var why = e.Error == SocketError.AddressAlreadyInUse ? "is in use" : $"cannot be opened ({e.InnerException?.Message})";
-                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers need ports {First} to {OfNode(Nodes)} for {Purpose}.";
+                return Nodes == 1 ? $"Port {port}, for {Purpose}, {why}." : $"Port {port} {why}, and {Nodes} brokers need ports {First} to {PortOf(Nodes)} for {Purpose}.";
             }
         }
 

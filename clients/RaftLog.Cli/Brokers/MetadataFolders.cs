@@ -12,11 +12,11 @@ internal static class MetadataFolders
     internal static MetadataCopy Inspect(string folder)
     {
         var disk = StorageFolders.OpenDataDirectory(folder);
-        return StorageFolders.IsInUse(folder) ? throw InUse(folder) : Explained(folder, () => MetadataRecovery.Inspect(disk, folder));
+        return StorageFolders.IsInUse(folder) ? throw InUseError(folder) : TranslateErrors(folder, () => MetadataRecovery.Inspect(disk, folder));
     }
 
     /// <summary>Runs <paramref name="action"/>, and turns storage failures into the command's errors.</summary>
-    internal static T Explained<T>(string folder, Func<T> action)
+    internal static T TranslateErrors<T>(string folder, Func<T> action)
     {
         try
         {
@@ -24,7 +24,7 @@ internal static class MetadataFolders
         }
         catch (DataDirectoryException e) when (e.Problem == DataDirectoryProblem.InUse)
         {
-            throw InUse(folder);
+            throw InUseError(folder);
         }
         catch (Exception e) when (e is DataDirectoryException or StateJournalCorruptException or InvalidDataException)
         {
@@ -56,5 +56,5 @@ internal static class MetadataFolders
     internal static List<string> UnknownPartitions(MetadataCopy copy, params IEnumerable<string> folders) =>
         [.. folders.SelectMany(folder => UnknownReplicas.List(StorageFolders.OpenDataDirectory(folder), copy.Image)).Distinct().Order(StringComparer.Ordinal)];
 
-    private static CliException InUse(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker is running in this directory.", "Stop the broker first.");
+    private static CliException InUseError(string folder) => new(ExitCode.Conflict, $"{folder} is in use.", "A broker is running in this directory.", "Stop the broker first.");
 }

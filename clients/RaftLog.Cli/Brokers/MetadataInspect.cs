@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Brokers;
 /// <summary><c>raftlog broker metadata inspect</c></summary>
 internal sealed class MetadataInspect : Verb
 {
-    private readonly Argument<string[]> _folders = Values.Names("folder", "The data directories of stopped brokers.");
+    private readonly Argument<string[]> _folders = Values.NamesArgument("folder", "The data directories of stopped brokers.");
 
     public MetadataInspect()
         : base(
@@ -28,14 +28,14 @@ internal sealed class MetadataInspect : Verb
         }
 
         run.Output.List("MetadataCopyList", copies.Select(RowOf), whenEmpty: "No data directory was specified.");
-        if (copies is [{ IsUsable: true } best, _, ..]) run.Terminal.Note($"The best of these copies is {best.Location}.");
+        if (copies is [{ IsUsable: true } best, _, ..]) run.Terminal.WriteInfo($"The best of these copies is {best.Location}.");
         return Task.CompletedTask;
 
         Row RowOf(MetadataCopy copy)
         {
             var row = MetadataFolders.RowOf(copy);
             var unknown = copy.IsUsable ? MetadataFolders.UnknownPartitions(copy, folders) : [];
-            row.Add("unknownPartitions", Cell.List(unknown).Reading(unknown.Count > 3 && !run.Output.IsWide ? DisplayFormat.Count(unknown.Count, "partition") : Cell.List(unknown).Text));
+            row.Add("unknownPartitions", Cell.List(unknown).WithText(unknown.Count > 3 && !run.Output.IsWide ? DisplayFormat.Count(unknown.Count, "partition") : Cell.List(unknown).Text));
             return row;
         }
     }

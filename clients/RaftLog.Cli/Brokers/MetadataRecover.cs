@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Brokers;
 /// <summary><c>raftlog broker metadata recover</c></summary>
 internal sealed class MetadataRecover : Verb
 {
-    private readonly Argument<string> _folder = Values.Name("folder", "The data directory of a stopped broker.");
+    private readonly Argument<string> _folder = Values.NameArgument("folder", "The data directory of a stopped broker.");
 
     public MetadataRecover()
         : base(
@@ -32,14 +32,14 @@ internal sealed class MetadataRecover : Verb
         var unknown = MetadataFolders.UnknownPartitions(copy, folder);
         var row = MetadataFolders.RowOf(copy);
         row.Add("unknownPartitions", Cell.List(unknown));
-        run.Terminal.Note(Risks(copy, unknown));
+        run.Terminal.WriteInfo(Risks(copy, unknown));
         return run.ConfirmAndApplyAsync("MetadataRecovery", new Change(
             $"make broker {copy.Node} the only metadata voter of cluster {copy.ClusterId}, and discard all metadata changes after index {copy.LastIndex} of term {copy.LastTerm}",
             $"Recovered the metadata in {folder}. Start broker {copy.Node} first, then the other brokers: they rejoin automatically.",
             row,
             () =>
             {
-                var term = MetadataFolders.Explained(folder, () => MetadataRecovery.Recover(StorageFolders.OpenDataDirectory(folder), folder, TimeProvider.System.GetUtcNow()));
+                var term = MetadataFolders.TranslateErrors(folder, () => MetadataRecovery.Recover(StorageFolders.OpenDataDirectory(folder), folder, TimeProvider.System.GetUtcNow()));
                 row.Add("term", term.Value);
                 return Task.CompletedTask;
             }));

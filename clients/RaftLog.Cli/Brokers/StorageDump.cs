@@ -12,8 +12,8 @@ internal sealed class StorageDump : Verb
     private const int BatchBytesMax = 256 << 20;
     private const string Heading = "       INDEX    TERM  KIND                OFFSET  RECORDS        SIZE  APPENDED                  DETAIL";
 
-    private readonly Argument<string> _folder = Values.Name("folder", "A broker's data directory.");
-    private readonly Argument<string> _log = Values.Name("log", "A partition such as orders-0, or the name of its directory.");
+    private readonly Argument<string> _folder = Values.NameArgument("folder", "A broker's data directory.");
+    private readonly Argument<string> _log = Values.NameArgument("log", "A partition such as orders-0, or the name of its directory.");
     private readonly Option<bool> _records = new("--records") { Description = "Also print the records in each batch." };
     private readonly Option<long?> _from = Values.Of<long?>("--from-offset", "N", "Start at the entry that contains this offset.", static text => Values.ParseNumber(text, 0));
     private readonly Option<int?> _count = Values.Number("--count", "Stop after N entries.", 1, int.MaxValue, "-n");
@@ -36,20 +36,20 @@ internal sealed class StorageDump : Verb
         var folder = run.CliEnvironment.FullPath(run.Get(_folder));
         var directory = new DirectoryInspection(StorageFolders.OpenDataDirectory(folder));
         var log = Find(directory.Logs, run.Get(_log), folder);
-        if (StorageFolders.IsInUse(folder)) run.Terminal.Note("A broker is running in this directory. Its concurrent writes and deletions may be reported as corruption.");
-        var (from, left, hasRecords) = (run.Get(_from) ?? 0, run.Get(_count) ?? long.MaxValue, run.Get(_records));
+        if (StorageFolders.IsInUse(folder)) run.Terminal.WriteInfo("A broker is running in this directory. Its concurrent writes and deletions may be reported as corruption.");
+        var (from, remaining, hasRecords) = (run.Get(_from) ?? 0, run.Get(_count) ?? long.MaxValue, run.Get(_records));
         run.Output.Begin("EntryList");
-        if (run.Output.IsForPeople && !run.Terminal.IsQuiet) WriteLine(run, Heading);
+        if (run.Output.IsHumanReadable && !run.Terminal.IsQuiet) WriteLine(run, Heading);
         var summary = directory.Inspect(log, (entry, payload) =>
         {
             run.Token.ThrowIfCancellationRequested();
             if (entry.Entry.BaseOffset.Value < from && entry.Entry.BaseOffset.Value + entry.Entry.RecordSpan <= from) return true;
             Print(run, RowOf(entry, payload, hasRecords));
-            return --left > 0;
+            return --remaining > 0;
         });
         run.Output.Flush();
-        run.Terminal.Show(summary.Findings.Select(static finding => finding.ToString()));
-        return summary.Findings.Any(static finding => finding.IsDamage) ? throw StorageFolders.Damaged(log, summary.Findings) : Task.CompletedTask;
+        run.Terminal.WriteLines(summary.Findings.Select(static finding => finding.ToString()));
+        return summary.Findings.Any(static finding => finding.IsCorruption) ? throw StorageFolders.CorruptionError(log, summary.Findings) : Task.CompletedTask;
     }
 
     /// <summary>Finds a log's folder. Its name is the partition followed by the topic id, so a recreated topic may have two matches.</summary>
@@ -125,14 +125,14 @@ internal sealed class StorageDump : Verb
     private static void Print(Invocation run, Row row)
     {
         run.Output.Add(row);
-        if (!run.Output.IsForPeople) return;
+        if (!run.Output.IsHumanReadable) return;
         var cells = row.ToDictionary(static part => part.Name, static part => part.Value);
-        var place = run.Output.IsWide ? $" file={Of("file")} position={Of("position")}" : "";
-        WriteLine(run, $"{Of("index"),12}  {Of("term"),6}  {Of("kind"),-13} {Of("offset"),12}  {Of("recordCount"),7}  {Of("sizeBytes"),10}  {Of("appended"),-24}  {Of("batch")}{place}");
+        var location = run.Output.IsWide ? $" file={Of("file")} position={Of("position")}" : "";
+        WriteLine(run, $"{Of("index"),12}  {Of("term"),6}  {Of("kind"),-13} {Of("offset"),12}  {Of("recordCount"),7}  {Of("sizeBytes"),10}  {Of("appended"),-24}  {Of("batch")}{location}");
         foreach (var record in cells.GetValueOrDefault("records").Items) WriteLine(run, $"{"",14}{record.Text}");
 
         string Of(string name) => cells[name].Text;
     }
 
-    private static void WriteLine(Invocation run, string line) => run.Output.Raw.Write(Encoding.UTF8.GetBytes(SafeText.Of(line) + "\n"));
+    private static void WriteLine(Invocation run, string line) => run.Output.Raw.Write(Encoding.UTF8.GetBytes(SafeText.Escape(line) + "\n"));
 }

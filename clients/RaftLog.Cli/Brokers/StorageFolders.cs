@@ -11,12 +11,12 @@ internal static class StorageFolders
     internal static IDisk OpenDataDirectory(string folder)
     {
         if (IsDataDirectory(folder)) return new PosixDisk(folder);
-        var below = Directory.Exists(folder) ? Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal).FirstOrDefault(IsDataDirectory) : null;
+        var nested = Directory.Exists(folder) ? Directory.EnumerateDirectories(folder).Order(StringComparer.Ordinal).FirstOrDefault(IsDataDirectory) : null;
         throw new CliException(
             ExitCode.NotFound,
             $"{folder} is not a data directory.",
             Directory.Exists(folder) ? $"It does not contain {DataDirectory.MetaPath}." : "The directory does not exist.",
-            below is null ? "Specify the directory that is configured as node.dataDir." : $"Use the data directory inside it: {below}");
+            nested is null ? "Specify the directory that is configured as node.dataDir." : $"Use the data directory inside it: {nested}");
     }
 
     /// <summary>Detects a running broker by its exclusive lock on the lock file.</summary>
@@ -34,13 +34,13 @@ internal static class StorageFolders
         }
     }
 
-    internal static CliException Damaged(string folder, IEnumerable<Finding> findings)
+    internal static CliException CorruptionError(string folder, IEnumerable<Finding> findings)
     {
-        List<Finding> damage = [.. findings.Where(static finding => finding.IsDamage)];
+        List<Finding> corruption = [.. findings.Where(static finding => finding.IsCorruption)];
         return new CliException(
             ExitCode.Failed,
-            $"{folder} is corrupt in {DisplayFormat.Count(damage.Count, "place")}.",
-            $"{damage[0]}",
+            $"{folder} is corrupt in {DisplayFormat.Count(corruption.Count, "place")}.",
+            $"{corruption[0]}",
             "Back up the directory. A broker repairs a corrupt log from the other replicas; if there are none, see docs/operating/corruption.md.");
     }
 

@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Brokers;
 /// <summary><c>raftlog broker storage verify</c></summary>
 internal sealed class StorageVerify : Verb
 {
-    private readonly Argument<string> _folder = Values.Name("folder", "The data directory of a stopped broker.");
+    private readonly Argument<string> _folder = Values.NameArgument("folder", "The data directory of a stopped broker.");
 
     public StorageVerify()
         : base(
@@ -33,18 +33,18 @@ internal sealed class StorageVerify : Verb
         }
 
         List<Finding> findings = [.. directory.CheckNodeFiles(), .. logs.SelectMany(static log => log.Findings)];
-        var damaged = findings.Count(static finding => finding.IsDamage);
+        var corruptCount = findings.Count(static finding => finding.IsCorruption);
         run.Output.Item("StorageVerification", new Row
         {
             { "folder", folder },
-            { "state", damaged == 0 ? "sound" : "damaged" },
+            { "state", corruptCount == 0 ? "sound" : "damaged" },
             { "entries", logs.Sum(static log => log.Entries) },
             { "sizeBytes", Cell.Bytes(logs.Sum(static log => log.Bytes)) },
             { "logCount", logs.Count },
             { "logs", Cell.Table(logs.Select(RowOf)), ColumnVisibility.Wide },
             { "findings", Cell.Table(findings.Select(RowOf)) },
         });
-        return damaged == 0 ? Task.CompletedTask : throw StorageFolders.Damaged(folder, findings);
+        return corruptCount == 0 ? Task.CompletedTask : throw StorageFolders.CorruptionError(folder, findings);
     }
 
     private static Row RowOf(LogSummary log) => new()
@@ -53,9 +53,9 @@ internal sealed class StorageVerify : Verb
         { "segments", log.Segments },
         { "entries", log.Entries },
         { "sizeBytes", Cell.Bytes(log.Bytes) },
-        { "state", log.Findings.Any(static finding => finding.IsDamage) ? "damaged" : "sound" },
+        { "state", log.Findings.Any(static finding => finding.IsCorruption) ? "damaged" : "sound" },
     };
 
     private static Row RowOf(Finding finding) =>
-        new() { { "kind", finding.IsDamage ? "damage" : "leftover" }, { "file", finding.Path }, { "position", finding.Position }, { "problem", finding.Problem } };
+        new() { { "kind", finding.IsCorruption ? "damage" : "leftover" }, { "file", finding.Path }, { "position", finding.Position }, { "problem", finding.Problem } };
 }

@@ -12,7 +12,7 @@ internal sealed class ClusterCommand : Command
         Add(new ClusterRaft());
         Add(new Command("node", "Drain or remove a broker, or make it a metadata voter.") { new NodeDrain(), new NodeRemove(), new NodePromote() });
         Add(new ClusterRebalance());
-        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.") { new MovesList(), new MovesThrottle(), new MovesCancel() };
+        var reassignments = new Command("reassignments", "List, throttle or cancel partition reassignments.") { new ReassignmentsList(), new ReassignmentsThrottle(), new ReassignmentsCancel() };
         reassignments.Aliases.Add("moves");
         Add(reassignments);
         Add(new Command("features", "List or upgrade cluster-wide feature levels.") { new FeaturesList(), new FeaturesUpgrade() });

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster health</c></summary>
 internal sealed class ClusterHealth : Verb
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Option<bool> _wait = new("--wait") { Description = "Wait until the health check passes, for example during a rolling restart." };
 
@@ -20,7 +20,7 @@ internal sealed class ClusterHealth : Verb
             while (run.Get(_wait) && diagnosis.Failure is { } worst)
             {
                 run.Terminal.Progress(() => $"Waiting: {worst.Code}");
-                await Task.Delay(LookInterval, run.Token);
+                await Task.Delay(PollInterval, run.Token);
                 diagnosis = new Diagnosis(await ClusterStateSnapshot.TakeAsync(admin, run.Token));
             }
         }
@@ -28,7 +28,7 @@ internal sealed class ClusterHealth : Verb
         {
             // Also print the remaining problems if the wait is interrupted or times out.
             diagnosis = diagnosis.For(run);
-            run.Output.Sentence("ClusterHealth", diagnosis.ToRow(), diagnosis.Lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
+            run.Output.ItemWithMessage("ClusterHealth", diagnosis.ToRow(), diagnosis.Lines.Prepend($"The cluster is {(diagnosis.Health == "critical" ? "in a critical state" : diagnosis.Health)}."));
         }
 
         if (diagnosis.Failure is not null) run.ExitCode = ExitCode.Failed;

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster rebalance</c></summary>
 internal sealed class ClusterRebalance : Verb
 {
-    private readonly Option<string[]> _topics = Values.Many("--topic", "TOPIC", "Rebalance only this topic; can be repeated.", Values.NotEmpty);
+    private readonly Option<string[]> _topics = Values.Repeatable("--topic", "TOPIC", "Rebalance only this topic; can be repeated.", Values.NotEmpty);
     private readonly Option<int?> _replicas = Values.Number("--replicas", "Set the replication factor of these topics.", 1, short.MaxValue, "-r");
     private readonly Option<bool> _leadersOnly = new("--leaders-only") { Description = "Rebalance only leaders, without copying data." };
 
@@ -22,44 +22,44 @@ internal sealed class ClusterRebalance : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (topics, replicas) = (run.Get(_topics), run.Get(_replicas));
-        if (replicas is not null && topics.Length == 0) throw run.WrongUse("--replicas needs a --topic.");
-        if (replicas is not null && run.Get(_leadersOnly)) throw run.WrongUse("--replicas cannot be combined with --leaders-only.");
+        if (replicas is not null && topics.Length == 0) throw run.UsageError("--replicas needs a --topic.");
+        if (replicas is not null && run.Get(_leadersOnly)) throw run.UsageError("--replicas cannot be combined with --leaders-only.");
         var admin = (await run.ConnectAsync()).Admin;
         foreach (var topic in topics) await admin.DescribeTopicAsync(topic, run.Token);
-        var survey = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-        survey.RequireLeader();
+        var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
+        snapshot.RequireController();
 
         // With a broker down, the plan could remove live replicas and rely on offline ones.
-        if (survey.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
+        if (snapshot.Cluster.Brokers.FirstOrDefault(static broker => broker.IsFenced) is { } down)
             throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Broker {down.Id} is down.", $"Start the broker, or drain it: raftlog cluster node drain {down.Id}");
 
-        var partitions = survey.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
-        var placement = new Placement(survey.Running, partitions.Select(p => (p.Name, survey.HomeOf(p.Name, p.State))));
-        if (replicas is { } count) placement.Resize(count);
-        if (!run.Get(_leadersOnly)) placement.EvenOutReplicas();
-        placement.EvenOutLeaders();
-        var relocation = new ReassignmentRunner(survey, placement.Moves);
+        var partitions = snapshot.Partitions.Where(p => topics.Length == 0 || topics.Contains(p.Name.Topic)).ToList();
+        var placement = new Placement(snapshot.Running, partitions.Select(p => (p.Name, snapshot.TargetReplicasOf(p.Name, p.State))));
+        if (replicas is { } count) placement.SetReplicationFactor(count);
+        if (!run.Get(_leadersOnly)) placement.BalanceReplicas();
+        placement.BalanceLeaders();
+        var runner = new ReassignmentRunner(snapshot, placement.Reassignments);
 
-        var planned = relocation.Planned;
-        var moving = partitions.Select(static p => p.Name).Where(name => survey.Moves?.ContainsKey(name) == true).ToList();
-        var misled = partitions.Where(p => p.State.Leader >= 0 && p.State.Leader != (planned.GetValueOrDefault(p.Name) ?? survey.HomeOf(p.Name, p.State))[0])
+        var planned = runner.Planned;
+        var moving = partitions.Select(static p => p.Name).Where(name => snapshot.Reassignments?.ContainsKey(name) == true).ToList();
+        var needingElection = partitions.Where(p => p.State.Leader >= 0 && p.State.Leader != (planned.GetValueOrDefault(p.Name) ?? snapshot.TargetReplicasOf(p.Name, p.State))[0])
             .Select(static p => p.Name).ToList();
-        var row = new Row { { "leaderChanges", misled.Count }, { "moves", relocation.Table } };
-        if (planned.Count + moving.Count + misled.Count == 0)
+        var row = new Row { { "leaderChanges", needingElection.Count }, { "moves", runner.Table } };
+        if (planned.Count + moving.Count + needingElection.Count == 0)
         {
             await run.ApplyAsync("ClusterRebalance", new Change("change nothing: replicas and leaders are already balanced", "Replicas and leaders are already balanced.", row, static () => Task.CompletedTask));
             return;
         }
 
-        var leaders = DisplayFormat.Count(misled.Count, "leader");
+        var leaders = DisplayFormat.Count(needingElection.Count, "leader");
         await run.ConfirmAndApplyAsync("ClusterRebalance", new Change(
-            $"reassign {relocation.Summary}, and change {leaders}",
+            $"reassign {runner.Summary}, and change {leaders}",
             $"Reassigned {DisplayFormat.Count(planned.Keys.Union(moving).Count(), "partition")}, and changed {leaders}.",
             row,
             async () =>
             {
-                await relocation.RunAsync(run, admin, moving);
-                await admin.ElectPreferredLeadersAsync(misled, run.Token);
+                await runner.RunAsync(run, admin, moving);
+                await admin.ElectPreferredLeadersAsync(needingElection, run.Token);
             }));
     }
 }

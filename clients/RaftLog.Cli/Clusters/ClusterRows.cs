@@ -7,28 +7,28 @@ internal static class ClusterRows
 {
     internal static string AddressOf(BrokerDescription broker) => new BrokerAddress(broker.Host, broker.Port).ToString();
 
-    internal static Row Status(ClusterStateSnapshot survey) => new()
+    internal static Row Status(ClusterStateSnapshot snapshot) => new()
     {
-        { "clusterId", survey.Cluster.ClusterId },
-        { "health", new Diagnosis(survey).Health },
-        { "controller", survey.Quorum?.Leader },
-        { "topics", survey.Topics.Count },
-        { "partitions", survey.Partitions.Count() },
-        { "moving", survey.Moves?.Count },
-        { "brokers", Cell.Table(Nodes(survey)) },
+        { "clusterId", snapshot.Cluster.ClusterId },
+        { "health", new Diagnosis(snapshot).Health },
+        { "controller", snapshot.Quorum?.Leader },
+        { "topics", snapshot.Topics.Count },
+        { "partitions", snapshot.Partitions.Count() },
+        { "moving", snapshot.Reassignments?.Count },
+        { "brokers", Cell.Table(Nodes(snapshot)) },
     };
 
-    internal static IEnumerable<Row> Nodes(ClusterStateSnapshot survey) => survey.Cluster.Brokers.Select(broker =>
+    internal static IEnumerable<Row> Nodes(ClusterStateSnapshot snapshot) => snapshot.Cluster.Brokers.Select(broker =>
     {
-        var directories = survey.LogDirs.GetValueOrDefault(broker.Id);
+        var directories = snapshot.LogDirs.GetValueOrDefault(broker.Id);
         return new Row
         {
             { "id", broker.Id },
             { "address", AddressOf(broker) },
             { "state", broker.IsFenced ? "down" : directories is null ? "silent" : "up" },
-            { "votes", survey.Quorum?.Voters.Any(voter => voter.Id == broker.Id) },
-            { "leaders", survey.Partitions.Count(p => p.State.Leader == broker.Id) },
-            { "replicas", survey.Partitions.Count(p => p.State.Replicas.Contains(broker.Id)) },
+            { "votes", snapshot.Quorum?.Voters.Any(voter => voter.Id == broker.Id) },
+            { "leaders", snapshot.Partitions.Count(p => p.State.Leader == broker.Id) },
+            { "replicas", snapshot.Partitions.Count(p => p.State.Replicas.Contains(broker.Id)) },
             { "sizeBytes", Cell.Bytes(directories?.Sum(static directory => directory.Replicas.Values.Sum(static replica => replica.Bytes))) },
             { "freeBytes", Cell.Bytes(directories?.Min(static directory => directory.UsableBytes)) },
             { "rack", broker.Rack, ColumnVisibility.Wide },
@@ -49,7 +49,7 @@ internal static class ClusterRows
             { "role", role },
             { "logEndOffset", member.LogEndOffset < 0 ? null : (long?)member.LogEndOffset },
             { "lag", member.LogEndOffset < 0 ? null : (long?)Math.Max(0, end - member.LogEndOffset) },
-            { "keepsUp", VoterPlanner.KeepsUp(quorum, member) },
+            { "keepsUp", VoterPlanner.IsCaughtUp(quorum, member) },
             { "directoryId", member.DirectoryId, ColumnVisibility.Wide },
         };
     }
@@ -63,7 +63,7 @@ internal static class ClusterRows
             { "levelMax", feature.Value.LevelMax },
         });
 
-    internal static IEnumerable<Row> Moves(IEnumerable<KeyValuePair<TopicPartition, Reassignment>> moves) =>
+    internal static IEnumerable<Row> Reassignments(IEnumerable<KeyValuePair<TopicPartition, Reassignment>> moves) =>
         moves.OrderBy(static move => move.Key.Topic, StringComparer.Ordinal).ThenBy(static move => move.Key.Partition).Select(static move => new Row
         {
             { "topic", move.Key.Topic },

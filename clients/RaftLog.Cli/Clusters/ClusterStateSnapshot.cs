@@ -4,13 +4,13 @@ namespace RaftLog.Cli.Clusters;
 /// <param name="Cluster">The cluster and its brokers.</param>
 /// <param name="Topics">The topics that the user may describe.</param>
 /// <param name="Quorum">The metadata quorum, or null if the controller did not respond.</param>
-/// <param name="Moves">The ongoing reassignments, or null if the controller did not respond.</param>
+/// <param name="Reassignments">The ongoing reassignments, or null if the controller did not respond.</param>
 /// <param name="LogDirs">The log directories of the brokers that responded.</param>
 internal sealed record ClusterStateSnapshot(
     ClusterDescription Cluster,
     IReadOnlyList<TopicDescription> Topics,
     QuorumDescription? Quorum,
-    IReadOnlyDictionary<TopicPartition, Reassignment>? Moves,
+    IReadOnlyDictionary<TopicPartition, Reassignment>? Reassignments,
     IReadOnlyDictionary<int, IReadOnlyList<LogDirDescription>> LogDirs)
 {
     /// <summary>The timeout for each optional request. It is long enough for a leader election.</summary>
@@ -26,10 +26,10 @@ internal sealed record ClusterStateSnapshot(
     internal static async Task<ClusterStateSnapshot> TakeAsync(AdminClient admin, CancellationToken ct)
     {
         var cluster = await admin.DescribeClusterAsync(ct);
-        var quorum = IfAnsweredAsync(admin.DescribeQuorumAsync, ct);
-        var moves = IfAnsweredAsync(admin.ListReassignmentsAsync, ct);
+        var quorum = TryQueryAsync(admin.DescribeQuorumAsync, ct);
+        var moves = TryQueryAsync(admin.ListReassignmentsAsync, ct);
         var logDirs = cluster.Brokers.Where(static broker => !broker.IsFenced)
-            .ToDictionary(static broker => broker.Id, broker => IfAnsweredAsync(soon => admin.DescribeLogDirsAsync(broker.Id, soon), ct));
+            .ToDictionary(static broker => broker.Id, broker => TryQueryAsync(timeout => admin.DescribeLogDirsAsync(broker.Id, timeout), ct));
         await Task.WhenAll([quorum, moves, .. logDirs.Values]);
         var answered = new Dictionary<int, IReadOnlyList<LogDirDescription>>();
         foreach (var (broker, asked) in logDirs)
@@ -41,8 +41,8 @@ internal sealed record ClusterStateSnapshot(
     }
 
     /// <summary>Returns a partition's replicas, or its target replicas during a reassignment.</summary>
-    internal IReadOnlyList<int> HomeOf(TopicPartition name, PartitionDescription state) =>
-        Moves?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
+    internal IReadOnlyList<int> TargetReplicasOf(TopicPartition name, PartitionDescription state) =>
+        Reassignments?.GetValueOrDefault(name) is { } move ? [.. move.Replicas.Except(move.Removing)] : state.Replicas;
 
     /// <summary>Returns the size of a partition's largest replica, or null if no broker reported it.</summary>
     internal long? BytesOf(TopicPartition name) => LogDirs.Values.SelectMany(static all => all).Max(directory => directory.Replicas.GetValueOrDefault(name)?.Bytes);
@@ -53,7 +53,7 @@ internal sealed record ClusterStateSnapshot(
 
     /// <summary>Returns the quorum. Commands that change the cluster call this so that they never plan from incomplete state.</summary>
     /// <exception cref="CliException">The metadata has no leader.</exception>
-    internal QuorumDescription RequireLeader() => Quorum is not null && Moves is not null ? Quorum : throw new CliException(
+    internal QuorumDescription RequireController() => Quorum is not null && Reassignments is not null ? Quorum : throw new CliException(
         ExitCode.Conflict, "Nothing was changed.", $"No controller responded within {DisplayFormat.Duration(QueryTimeout)}.", "raftlog cluster health");
 
     /// <summary>
@@ -74,14 +74,14 @@ internal sealed record ClusterStateSnapshot(
             "Run the command as a user with Describe on all topics.");
     }
 
-    private static async Task<T?> IfAnsweredAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken ct)
+    private static async Task<T?> TryQueryAsync<T>(Func<CancellationToken, Task<T>> query, CancellationToken ct)
         where T : class
     {
-        using var soon = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        soon.CancelAfter(QueryTimeout);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(QueryTimeout);
         try
         {
-            return await ask(soon.Token);
+            return await query(timeout.Token);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

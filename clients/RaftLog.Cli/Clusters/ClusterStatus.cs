@@ -5,8 +5,8 @@ internal sealed class ClusterStatus() : Verb("status", "Show the cluster at a gl
 {
     internal override async Task RunAsync(Invocation run)
     {
-        var survey = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
-        run.Output.Item("ClusterStatus", ClusterRows.Status(survey));
-        if (run.Output.IsForPeople && new Diagnosis(survey).Findings.Count > 0) run.Terminal.Note(run.Advise("To see what is wrong: raftlog cluster health"));
+        var snapshot = await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
+        run.Output.Item("ClusterStatus", ClusterRows.Status(snapshot));
+        if (run.Output.IsHumanReadable && new Diagnosis(snapshot).Findings.Count > 0) run.Terminal.WriteInfo(run.WithConnectionFlags("To see what is wrong: raftlog cluster health"));
     }
 }

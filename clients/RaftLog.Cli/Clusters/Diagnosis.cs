@@ -23,7 +23,7 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
     internal Row ToRow() => new() { { "health", Health }, { "problems", Cell.Table(Findings.Select(RowOf)) } };
 
     /// <summary>Returns a copy whose suggested commands target the cluster of <paramref name="run"/>.</summary>
-    internal Diagnosis For(Invocation run) => new([.. Findings.Select(finding => finding with { Advice = run.Advise(finding.Advice) })]);
+    internal Diagnosis For(Invocation run) => new([.. Findings.Select(finding => finding with { Advice = run.WithConnectionFlags(finding.Advice) })]);
 
     private static Row RowOf(Finding f) => new() { { "severity", NameOf(f.Severity) }, { "code", f.Code }, { "problem", f.Message }, { "try", f.Advice } };
 
@@ -39,10 +39,10 @@ internal sealed record Diagnosis(IReadOnlyList<Finding> Findings)
                 directories?.Select(static each => new DiskEvidence(each.Path, each.TotalBytes, each.UsableBytes, IsOffline: each.IsOffline)) ?? [], Checks: []);
         var partitions =
             from p in snapshot.Partitions
-            let replicas = p.State.Replicas.Except(snapshot.Moves?.GetValueOrDefault(p.Name)?.Adding ?? []).ToList()
+            let replicas = p.State.Replicas.Except(snapshot.Reassignments?.GetValueOrDefault(p.Name)?.Adding ?? []).ToList()
             let condition = HealthRules.ConditionOf(p.State.Leader >= 0, p.State.InSyncReplicas.Count, replicas.Count)
             select new PartitionEvidence(p.Name.Topic, p.Name.Partition, condition, replicas.Except(p.State.InSyncReplicas));
-        var lagging = snapshot.Quorum is { } quorum ? quorum.Voters.Where(voter => !VoterPlanner.KeepsUp(quorum, voter)) : [];
+        var lagging = snapshot.Quorum is { } quorum ? quorum.Voters.Where(voter => !VoterPlanner.IsCaughtUp(quorum, voter)) : [];
         return new(snapshot.Quorum is not null, Voters: [], lagging.Select(static voter => voter.Id), [.. brokers], partitions);
     }
 }

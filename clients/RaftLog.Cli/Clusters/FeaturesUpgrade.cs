@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster features upgrade</c></summary>
 internal sealed class FeaturesUpgrade : Verb
 {
-    private readonly Argument<(string Name, short? Level)[]> _features = Values.List("feature", "NAME for its highest level, or NAME=LEVEL.", Parse);
+    private readonly Argument<(string Name, short? Level)[]> _features = Values.ListArgument("feature", "NAME for its highest level, or NAME=LEVEL.", Parse);
 
     public FeaturesUpgrade()
         : base(
@@ -21,7 +21,7 @@ internal sealed class FeaturesUpgrade : Verb
         {
             if (!features.TryGetValue(name, out var feature))
                 throw new CliException(ExitCode.NotFound, $"There is no feature {name}.", $"The cluster has {string.Join(", ", features.Keys.Order())}.", "raftlog cluster features list");
-            if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax))) throw run.WrongUse($"{name} is given twice.");
+            if (!levels.TryAdd(name, level ?? Math.Max(feature.Level, feature.LevelMax))) throw run.UsageError($"{name} is given twice.");
         }
 
         // Only the controller knows which levels all brokers support.

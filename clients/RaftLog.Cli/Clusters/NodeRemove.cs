@@ -3,15 +3,15 @@ namespace RaftLog.Cli.Clusters;
 /// <summary><c>raftlog cluster node remove</c></summary>
 internal sealed class NodeRemove() : NodeVerb("remove", "Unregister a broker that is drained and stopped.", "raftlog cluster node remove 4")
 {
-    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker)
+    protected override async Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot snapshot, BrokerDescription broker)
     {
         var id = broker.Id;
-        if (survey.Partitions.Count(p => p.State.Replicas.Contains(id)) is > 0 and var replicas)
+        if (snapshot.Partitions.Count(p => p.State.Replicas.Contains(id)) is > 0 and var replicas)
             throw new CliException(ExitCode.Conflict, $"Broker {id} was not removed.", $"It has {DisplayFormat.Count(replicas, "replica")}.", $"raftlog cluster node drain {id}");
         if (!broker.IsFenced)
             throw new CliException(ExitCode.Conflict, $"Broker {id} was not removed.", "The broker is running, or stopped only a few seconds ago.", "Stop it, and run the command again.");
-        survey.RequireAllTopics();
-        var vote = await VoterPlanner.PlanAsync(admin, survey, id, run.Token);
+        snapshot.RequireAllTopics();
+        var vote = await VoterPlanner.PlanAsync(admin, snapshot, id, run.Token);
 
         var change = new Change(
             $"remove broker {id} from the cluster{(vote is null ? "" : $", and {vote.Plan}")}",

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Clusters;
 /// <summary>Base class for commands that change one broker's role in the cluster.</summary>
 internal abstract class NodeVerb : Verb
 {
-    private readonly Argument<int> _broker = Values.One("broker", "The broker id.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
+    private readonly Argument<int> _broker = Values.SingleArgument("broker", "The broker id.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue));
 
     protected NodeVerb(string name, string description, params string[] examples)
         : base(name, description, examples) => Add(_broker);
@@ -11,9 +11,9 @@ internal abstract class NodeVerb : Verb
     internal sealed override async Task RunAsync(Invocation run)
     {
         var admin = (await run.ConnectAsync()).Admin;
-        var survey = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
-        await RunAsync(run, admin, survey, survey.BrokerOf(run.Get(_broker)));
+        var snapshot = await ClusterStateSnapshot.TakeAsync(admin, run.Token);
+        await RunAsync(run, admin, snapshot, snapshot.BrokerOf(run.Get(_broker)));
     }
 
-    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot survey, BrokerDescription broker);
+    protected abstract Task RunAsync(Invocation run, AdminClient admin, ClusterStateSnapshot snapshot, BrokerDescription broker);
 }

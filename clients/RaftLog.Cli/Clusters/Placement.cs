@@ -25,11 +25,11 @@ internal sealed class Placement
     }
 
     /// <summary>The reassignments planned so far.</summary>
-    internal IEnumerable<PlannedReassignment> Moves => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new PlannedReassignment(slot.Name, slot.Before, slot.Replicas));
+    internal IEnumerable<PlannedReassignment> Reassignments => _slots.Where(static slot => !slot.Before.SequenceEqual(slot.Replicas)).Select(static slot => new PlannedReassignment(slot.Name, slot.Before, slot.Replicas));
 
     /// <summary>Reassigns all replicas of a broker to other brokers.</summary>
     /// <exception cref="CliException">Too few other brokers are available.</exception>
-    internal void Empty(int broker)
+    internal void Drain(int broker)
     {
         _racks.Remove(broker);
         foreach (var slot in _slots.Where(slot => slot.Replicas.Contains(broker))) Replace(slot, broker, BestFor(slot, [.. slot.Replicas.Where(b => b != broker)]));
@@ -37,7 +37,7 @@ internal sealed class Placement
 
     /// <summary>Sets each partition's replication factor, keeping its preferred leader.</summary>
     /// <exception cref="CliException">There are fewer brokers than replicas.</exception>
-    internal void Resize(int replicas)
+    internal void SetReplicationFactor(int replicas)
     {
         foreach (var slot in _slots)
         {
@@ -49,7 +49,7 @@ internal sealed class Placement
 
             while (slot.Replicas.Count > replicas)
             {
-                var spare = slot.Replicas.Skip(1).MaxBy(broker => (!_racks.ContainsKey(broker), Neighbours(broker, slot.Replicas), _load[broker]));
+                var spare = slot.Replicas.Skip(1).MaxBy(broker => (!_racks.ContainsKey(broker), ReplicasInSameRack(broker, slot.Replicas), _load[broker]));
                 slot.Replicas.Remove(spare);
                 Count(slot, spare, -1);
             }
@@ -60,14 +60,14 @@ internal sealed class Placement
     /// Reassigns replicas from the most loaded brokers to the least loaded, until their counts differ by at most one or rack constraints prevent
     /// further steps.
     /// </summary>
-    internal void EvenOutReplicas()
+    internal void BalanceReplicas()
     {
         // This terminates because each step lowers the sum of squared loads.
         while (NextStep() is var (slot, from, to)) Replace(slot, from, to);
     }
 
     /// <summary>Reorders replicas to spread preferred leaders evenly over the brokers. No data is copied.</summary>
-    internal void EvenOutLeaders()
+    internal void BalanceLeaders()
     {
         var led = _racks.Keys.ToDictionary(static broker => broker, broker => _slots.Count(slot => slot.Replicas[0] == broker));
         for (var hasChanged = true; hasChanged;)
@@ -97,7 +97,7 @@ internal sealed class Placement
             {
                 var best = _slots
                     .Where(slot => slot.Replicas.Contains(from) && !slot.Replicas.Contains(to))
-                    .Where(slot => _racks[from] == _racks[to] || Neighbours(to, slot.Replicas) <= Neighbours(from, slot.Replicas))
+                    .Where(slot => _racks[from] == _racks[to] || ReplicasInSameRack(to, slot.Replicas) <= ReplicasInSameRack(from, slot.Replicas))
                     .MaxBy(slot => (slot.TopicLoad[from] - slot.TopicLoad.GetValueOrDefault(to), !slot.Before.Contains(from), slot.Replicas[0] != from));
                 if (best is not null) return (best, from, to);
             }
@@ -111,7 +111,7 @@ internal sealed class Placement
     {
         var free = _racks.Keys.Except(others).ToList();
         return free.Count > 0
-            ? free.MinBy(broker => (Neighbours(broker, others), _load.GetValueOrDefault(broker), slot.TopicLoad.GetValueOrDefault(broker)))
+            ? free.MinBy(broker => (ReplicasInSameRack(broker, others), _load.GetValueOrDefault(broker), slot.TopicLoad.GetValueOrDefault(broker)))
             : throw new CliException(
                 ExitCode.Conflict,
                 "Nothing was changed.",
@@ -120,7 +120,7 @@ internal sealed class Placement
     }
 
     /// <summary>Counts the other replicas in a broker's rack.</summary>
-    private int Neighbours(int broker, List<int> replicas) =>
+    private int ReplicasInSameRack(int broker, List<int> replicas) =>
         _racks.GetValueOrDefault(broker) is { } rack ? replicas.Count(other => other != broker && _racks.GetValueOrDefault(other) == rack) : 0;
 
     private void Replace(Slot slot, int from, int to)

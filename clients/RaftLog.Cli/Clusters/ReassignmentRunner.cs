@@ -5,32 +5,32 @@ namespace RaftLog.Cli.Clusters;
 /// <summary>Displays and executes a reassignment plan. The cluster continues the reassignments if this program exits.</summary>
 internal sealed class ReassignmentRunner
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The maximum wait for a completed reassignment to appear in broker metadata.</summary>
-    private static readonly TimeSpan HearsayMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MetadataPropagationTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ClusterStateSnapshot _survey;
+    private readonly ClusterStateSnapshot _snapshot;
 
     /// <exception cref="CliException">A partition has no leader to copy from.</exception>
-    internal ReassignmentRunner(ClusterStateSnapshot survey, IEnumerable<PlannedReassignment> moves)
+    internal ReassignmentRunner(ClusterStateSnapshot snapshot, IEnumerable<PlannedReassignment> moves)
     {
-        (_survey, Moves) = (survey, [.. moves]);
-        Planned = Moves.ToDictionary(static move => move.Partition, static move => move.To);
-        var leaderless = survey.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToHashSet();
-        if (Moves.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
+        (_snapshot, Reassignments) = (snapshot, [.. moves]);
+        Planned = Reassignments.ToDictionary(static move => move.Partition, static move => move.To);
+        var leaderless = snapshot.Partitions.Where(static p => p.State.Leader < 0).Select(static p => p.Name).ToHashSet();
+        if (Reassignments.FirstOrDefault(move => move.Copies > 0 && leaderless.Contains(move.Partition)) is { } stuck)
             throw new CliException(ExitCode.Conflict, "Nothing was changed.", $"Partition {stuck.Partition} has no leader to copy it from.", "raftlog cluster health");
     }
 
-    internal IReadOnlyList<PlannedReassignment> Moves { get; }
+    internal IReadOnlyList<PlannedReassignment> Reassignments { get; }
 
-    /// <summary>The target replicas of each partition in <see cref="Moves"/>.</summary>
+    /// <summary>The target replicas of each partition in <see cref="Reassignments"/>.</summary>
     internal IReadOnlyDictionary<TopicPartition, IReadOnlyList<int>> Planned { get; }
 
     /// <summary>For example <c>6 partitions, copying 1.5 GiB</c>.</summary>
-    internal string Summary => $"{DisplayFormat.Count(Moves.Count, "partition")}, copying {(Moves.Any(static move => move.Copies > 0) ? DisplayFormat.Bytes(Moves.Sum(BytesOf) ?? 0) : "nothing")}";
+    internal string Summary => $"{DisplayFormat.Count(Reassignments.Count, "partition")}, copying {(Reassignments.Any(static move => move.Copies > 0) ? DisplayFormat.Bytes(Reassignments.Sum(BytesOf) ?? 0) : "nothing")}";
 
-    internal Cell Table => Cell.Table(Moves.Select(move => new Row
+    internal Cell Table => Cell.Table(Reassignments.Select(move => new Row
     {
         { "topic", move.Partition.Topic },
         { "partition", move.Partition.Partition },
@@ -40,7 +40,7 @@ internal sealed class ReassignmentRunner
     }));
 
     /// <summary>Target brokers that currently have no replicas.</summary>
-    internal IEnumerable<int> EmptyTargets => Moves.SelectMany(static move => move.To).Except(_survey.Partitions.SelectMany(static p => p.State.Replicas)).Order();
+    internal IEnumerable<int> EmptyTargets => Reassignments.SelectMany(static move => move.To).Except(_snapshot.Partitions.SelectMany(static p => p.State.Replicas)).Order();
 
     /// <summary>Starts the reassignments and waits for them to complete.</summary>
     /// <param name="run">The current invocation.</param>
@@ -51,19 +51,19 @@ internal sealed class ReassignmentRunner
     {
         await admin.ReassignPartitionsAsync(Planned, run.Token);
         var awaited = Planned.Keys.Concat(earlier).ToHashSet();
-        if (awaited.Count > 0) run.Terminal.Note(run.Advise("The reassignments continue if you stop this command. To see them: raftlog cluster reassignments list"));
+        if (awaited.Count > 0) run.Terminal.WriteInfo(run.WithConnectionFlags("The reassignments continue if you stop this command. To see them: raftlog cluster reassignments list"));
         while ((await admin.ListReassignmentsAsync(run.Token)).Keys.Count(awaited.Contains) is > 0 and var left)
         {
             run.Terminal.Progress(() => $"{awaited.Count - left} of {DisplayFormat.Count(awaited.Count, "partition")} reassigned");
-            await Task.Delay(LookInterval, run.Token);
+            await Task.Delay(PollInterval, run.Token);
         }
 
         var ended = Stopwatch.GetTimestamp();
-        while (FindStray(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } stray)
+        while (FindMisplaced(awaited, await admin.DescribeTopicsAsync(run.Token).ToListAsync(run.Token)) is { } misplaced)
         {
-            if (Stopwatch.GetElapsedTime(ended) > HearsayMax)
-                throw new CliException(ExitCode.Conflict, $"Partition {stray} is not on its target brokers.", "Another client cancelled or changed its reassignment.", "Run the command again.");
-            await Task.Delay(LookInterval, run.Token);
+            if (Stopwatch.GetElapsedTime(ended) > MetadataPropagationTimeout)
+                throw new CliException(ExitCode.Conflict, $"Partition {misplaced} is not on its target brokers.", "Another client cancelled or changed its reassignment.", "Run the command again.");
+            await Task.Delay(PollInterval, run.Token);
         }
     }
 
@@ -72,18 +72,18 @@ internal sealed class ReassignmentRunner
     /// </summary>
     /// <param name="awaited">The partitions to check.</param>
     /// <param name="topics">The current assignments.</param>
-    internal TopicPartition? FindStray(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
+    internal TopicPartition? FindMisplaced(IReadOnlySet<TopicPartition> awaited, IReadOnlyList<TopicDescription> topics)
     {
-        var homes = _survey.Partitions.ToDictionary(static p => p.Name, p => _survey.HomeOf(p.Name, p.State));
-        foreach (var (name, state) in (_survey with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
+        var targets = _snapshot.Partitions.ToDictionary(static p => p.Name, p => _snapshot.TargetReplicasOf(p.Name, p.State));
+        foreach (var (name, state) in (_snapshot with { Topics = topics }).Partitions.Where(p => awaited.Contains(p.Name)))
         {
             // The target order of an earlier reassignment is not reported, so ignore the order there.
-            var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : homes[name].Order().SequenceEqual(state.Replicas.Order());
+            var isThere = Planned.TryGetValue(name, out var replicas) ? replicas.SequenceEqual(state.Replicas) : targets[name].Order().SequenceEqual(state.Replicas.Order());
             if (!isThere) return name;
         }
 
         return null;
     }
 
-    private long? BytesOf(PlannedReassignment move) => move.Copies * _survey.BytesOf(move.Partition);
+    private long? BytesOf(PlannedReassignment move) => move.Copies * _snapshot.BytesOf(move.Partition);
 }

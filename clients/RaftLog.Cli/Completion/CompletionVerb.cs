@@ -19,6 +19,6 @@ internal sealed class CompletionVerb(string shell, string example) : Verb(shell,
     {
         using var script = new StreamReader(typeof(CompletionVerb).Assembly.GetManifestResourceStream($"completion.{Name}")!); // embedded for every shell
         var text = (await script.ReadToEndAsync(run.Token)).ReplaceLineEndings("\n");
-        run.Output.Sentence("CompletionScript", new Row { { "shell", Name }, { "script", text } }, text.TrimEnd().Split('\n'));
+        run.Output.ItemWithMessage("CompletionScript", new Row { { "shell", Name }, { "script", text } }, text.TrimEnd().Split('\n'));
     }
 }

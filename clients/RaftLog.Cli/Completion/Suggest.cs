@@ -10,37 +10,37 @@ namespace RaftLog.Cli.Completion;
 /// </summary>
 internal static partial class Suggest
 {
-    internal const string Word = "__suggest";
+    internal const string CommandName = "__suggest";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMilliseconds(500);
 
     internal static async Task<IEnumerable<string>> ForAsync(CliRootCommand tree, string[] words, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
         if (words is not [.. var before, [':', .. var typed]]) return [];
-        var line = tree.Read(before);
-        var command = line.CommandResult.Command;
+        var parseResult = tree.ParseArguments(before);
+        var command = parseResult.CommandResult.Command;
         var options = HelpText.OptionsOf(command).ToList();
         var option = options.Find(o => o.Arity.MinimumNumberOfValues > 0 && before is [.., var last] && (o.Name == last || o.Aliases.Contains(last)));
-        var names = option == tree.Connection.Profile ? NameKind.Profile : NamesOf(command, (Symbol?)option ?? NextArgument(line.CommandResult));
+        var names = option == tree.Connection.Profile ? NameKind.Profile : NamesOf(command, (Symbol?)option ?? NextArgument(parseResult.CommandResult));
         IEnumerable<string> found =
             option is null && typed.StartsWith('-') ? options.Select(static o => o.Name)
-            : names is { } kind ? await ReadAsync(kind, tree, line, cliEnvironment, interrupt)
+            : names is { } kind ? await ReadAsync(kind, tree, parseResult, cliEnvironment, interrupt)
             : option is not null ? (option.HelpName is { } choices && choices.Contains('|') ? choices.Split('|') : [])
             : command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name);
-        return found.Where(word => word.StartsWith(typed, StringComparison.Ordinal) && Harmless().IsMatch(word));
+        return found.Where(word => word.StartsWith(typed, StringComparison.Ordinal) && ShellSafeName().IsMatch(word));
     }
 
     private static NameKind? NamesOf(Command command, Symbol? symbol) =>
-        command is Verb verb && symbol is not null && verb.Names.TryGetValue(symbol, out var kind) ? kind : null;
+        command is Verb verb && symbol is not null && verb.CompletionKinds.TryGetValue(symbol, out var kind) ? kind : null;
 
     private static Argument? NextArgument(CommandResult command) =>
         command.Command.Arguments.FirstOrDefault(argument => (command.GetResult(argument)?.Tokens.Count ?? 0) < argument.Arity.MaximumNumberOfValues);
 
-    private static async Task<List<string>> ReadAsync(NameKind kind, CliRootCommand tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    private static async Task<List<string>> ReadAsync(NameKind kind, CliRootCommand tree, ParseResult parseResult, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
-        using var soon = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
-        await using var run = new Invocation(tree, line, cliEnvironment with { Error = TextWriter.Null, IsInTerminal = false }, soon.Token);
-        soon.CancelAfter(run.Timeout ?? Patience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
+        await using var run = new Invocation(tree, parseResult, cliEnvironment with { Error = TextWriter.Null, IsStdinTerminal = false }, timeout.Token);
+        timeout.CancelAfter(run.Timeout ?? DefaultTimeout);
         try
         {
             if (kind == NameKind.Profile) return [.. ProfileFile.Read(run).Profiles.Keys];
@@ -50,7 +50,7 @@ internal static partial class Suggest
                 : admin.ListGroupsAsync(run.Token).Select(static group => group.GroupId);
             return await names.ToListAsync(run.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException or InvalidOperationException || Failures.Explain(e) is not null)
+        catch (Exception e) when (e is OperationCanceledException or InvalidOperationException || Failures.Translate(e) is not null)
         {
             // This includes a connection option whose value has not been typed yet.
             return [];
@@ -61,5 +61,5 @@ internal static partial class Suggest
     /// Matches names that need no shell quoting. Any client can choose a group name, and the shell inserts completions into the command line.
     /// </summary>
     [GeneratedRegex(@"^[\w.:/+-]+\z")]
-    private static partial Regex Harmless();
+    private static partial Regex ShellSafeName();
 }

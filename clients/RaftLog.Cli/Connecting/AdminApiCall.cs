@@ -10,34 +10,34 @@ internal static class AdminApiCall
 {
     /// <param name="run">Provides the connection settings.</param>
     /// <param name="path">The path relative to <c>/api/v1/</c>.</param>
-    /// <param name="shape">The JSON type of the response.</param>
-    /// <param name="longer">Extra time added to the request timeout.</param>
+    /// <param name="typeInfo">The JSON type of the response.</param>
+    /// <param name="extraTimeout">Extra time added to the request timeout.</param>
     /// <exception cref="CliException">No broker responds, the request is rejected, or the endpoint belongs to another cluster.</exception>
-    internal static async Task<TAnswer> GetAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
+    internal static async Task<TResponse> GetAsync<TResponse>(Invocation run, string path, JsonTypeInfo<TResponse> typeInfo, TimeSpan extraTimeout)
     {
-        var meant = run.Connection.Settings.IsAdminUrlGuessed ? await GuessedEndpoint.MeantClusterAsync(run) : null;
-        return (await GetFromAnyAsync(run, meant, path, shape, longer)).Answer;
+        var expectedClusterId = run.Connection.Settings.IsAdminUrlGuessed ? await GuessedEndpoint.GetExpectedClusterIdAsync(run) : null;
+        return (await GetFromAnyAsync(run, expectedClusterId, path, typeInfo, extraTimeout)).Answer;
     }
 
     /// <summary>Gets the state that a change is based on, and the URL for <see cref="PostAsync"/>. A guessed endpoint must belong to the bootstrap servers' cluster.</summary>
     /// <exception cref="CliException">As for <see cref="GetAsync"/>.</exception>
-    internal static async Task<(Uri Url, TAnswer Answer)> GetForChangeAsync<TAnswer>(Invocation run, string path, JsonTypeInfo<TAnswer> shape)
+    internal static async Task<(Uri Url, TResponse Answer)> GetForChangeAsync<TResponse>(Invocation run, string path, JsonTypeInfo<TResponse> typeInfo)
     {
-        var meant = run.Connection.Settings.IsAdminUrlGuessed ? (await run.ConnectAsync()).ClusterId ?? "" : null;
-        return await GetFromAnyAsync(run, meant, path, shape, TimeSpan.Zero);
+        var expectedClusterId = run.Connection.Settings.IsAdminUrlGuessed ? (await run.ConnectAsync()).ClusterId ?? "" : null;
+        return await GetFromAnyAsync(run, expectedClusterId, path, typeInfo, TimeSpan.Zero);
     }
 
     /// <summary>Sends a change once, to one broker: after a failure it may have been applied.</summary>
     /// <exception cref="CliException">The broker does not respond, or rejects the change.</exception>
-    internal static async Task PostAsync<TBody>(Invocation run, Uri url, string path, TBody change, JsonTypeInfo<TBody> shape, TimeSpan longer)
+    internal static async Task PostAsync<TBody>(Invocation run, Uri url, string path, TBody change, JsonTypeInfo<TBody> typeInfo, TimeSpan extraTimeout)
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
-        var (status, body) = await endpoint.SendAsync(ApiRoutes.Prefix[1..] + path, JsonSerializer.Serialize(change, shape), longer, run.Token);
-        if (status != HttpStatusCode.OK) throw Refusal(url, status, body);
+        var (status, body) = await endpoint.SendAsync(ApiRoutes.Prefix[1..] + path, JsonSerializer.Serialize(change, typeInfo), extraTimeout, run.Token);
+        if (status != HttpStatusCode.OK) throw ErrorFromResponse(url, status, body);
     }
 
     /// <summary>Parses an admin API error response. Returns null if the body has another format.</summary>
-    internal static (string Detail, string Code)? ProblemIn(string body)
+    internal static (string Detail, string Code)? ParseProblem(string body)
     {
         try
         {
@@ -49,7 +49,7 @@ internal static class AdminApiCall
         }
     }
 
-    private static async Task<(Uri Url, TAnswer Answer)> GetFromAnyAsync<TAnswer>(Invocation run, string? meant, string path, JsonTypeInfo<TAnswer> shape, TimeSpan longer)
+    private static async Task<(Uri Url, TResponse Answer)> GetFromAnyAsync<TResponse>(Invocation run, string? expectedClusterId, string path, JsonTypeInfo<TResponse> typeInfo, TimeSpan extraTimeout)
     {
         var settings = run.Connection.Settings;
         var urls = settings.AdminUrls;
@@ -59,26 +59,26 @@ internal static class AdminApiCall
             {
                 using var endpoint = await run.Connection.OpenAdminAsync(urls[i]);
                 endpoint.WithholdsPassword = settings.IsAdminUrlGuessed;
-                if (meant is not null && await GuessedEndpoint.MismatchAsync(run, endpoint, meant) is { } mismatch) throw mismatch;
-                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, longer, run.Token);
-                var answer = Read(endpoint.Url, status, body, shape);
-                if (settings.IsAdminUrlGuessed && meant is null)
-                    run.Terminal.Note($"Cannot get the cluster id from {settings.BootstrapServers}. Showing the response from {endpoint.Url}; if that endpoint belongs to another cluster, use --admin-url.");
-                return (urls[i], answer);
+                if (expectedClusterId is not null && await GuessedEndpoint.FindMismatchAsync(run, endpoint, expectedClusterId) is { } mismatch) throw mismatch;
+                var (status, body) = await endpoint.GetAsync(ApiRoutes.Prefix[1..] + path, extraTimeout, run.Token);
+                var response = Read(endpoint.Url, status, body, typeInfo);
+                if (settings.IsAdminUrlGuessed && expectedClusterId is null)
+                    run.Terminal.WriteInfo($"Cannot get the cluster id from {settings.BootstrapServers}. Showing the response from {endpoint.Url}; if that endpoint belongs to another cluster, use --admin-url.");
+                return (urls[i], response);
             }
             catch (CliException e) when (e.ExitCode == ExitCode.CannotConnect && i < urls.Count - 1)
             {
-                run.Terminal.Note($"{e.Message} Trying {urls[i + 1]}");
+                run.Terminal.WriteInfo($"{e.Message} Trying {urls[i + 1]}");
             }
         }
     }
 
-    private static TAnswer Read<TAnswer>(Uri url, HttpStatusCode status, string body, JsonTypeInfo<TAnswer> shape)
+    private static TResponse Read<TResponse>(Uri url, HttpStatusCode status, string body, JsonTypeInfo<TResponse> typeInfo)
     {
-        if (status != HttpStatusCode.OK) throw Refusal(url, status, body);
+        if (status != HttpStatusCode.OK) throw ErrorFromResponse(url, status, body);
         try
         {
-            return JsonSerializer.Deserialize(body, shape) ?? throw new JsonException();
+            return JsonSerializer.Deserialize(body, typeInfo) ?? throw new JsonException();
         }
         catch (JsonException)
         {
@@ -86,9 +86,9 @@ internal static class AdminApiCall
         }
     }
 
-    private static CliException Refusal(Uri url, HttpStatusCode status, string body)
+    private static CliException ErrorFromResponse(Uri url, HttpStatusCode status, string body)
     {
-        if (ProblemIn(body) is not var (detail, code) || (status == HttpStatusCode.NotFound && code == ErrorCode.InvalidRequest.ProtocolName()))
+        if (ParseProblem(body) is not var (detail, code) || (status == HttpStatusCode.NotFound && code == ErrorCode.InvalidRequest.ProtocolName()))
         {
             return new CliException(
                 ExitCode.Failed, $"{url} does not support this request.", $"It is not a RaftLog admin endpoint, or it runs an older release. (HTTP {(int)status})", "Check --admin-url.");
@@ -99,7 +99,7 @@ internal static class AdminApiCall
             HttpStatusCode.NotFound => (ExitCode.NotFound, "Check the name with 'topic list' or 'group list'."),
             HttpStatusCode.ServiceUnavailable => (ExitCode.CannotConnect, "Retry, or select another broker with --admin-url."),
             HttpStatusCode.Conflict => (ExitCode.Conflict, "Resolve the conflict, then try again."),
-            HttpStatusCode.BadRequest => (ExitCode.WrongUse, "Check the command line."),
+            HttpStatusCode.BadRequest => (ExitCode.UsageError, "Check the command line."),
             _ => (ExitCode.Failed, "Check that broker's log."),
         };
         return new CliException(exitCode, $"The admin endpoint {url} returned an error.", $"{detail} ({code})", advice) { Code = code };

@@ -12,20 +12,20 @@ namespace RaftLog.Cli;
 /// </summary>
 internal sealed class AdminEndpoint : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
     private readonly AuthenticationHeaderValue? _credentials;
-    private string? _distrust;
+    private string? _certificateError;
 
     /// <exception cref="CliException">A certificate cannot be read.</exception>
-    internal AdminEndpoint(Uri url, TlsOptions tls, SaslOptions? login)
+    internal AdminEndpoint(Uri url, TlsOptions tls, SaslOptions? sasl)
     {
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = ConnectPatience };
-        if (url.Scheme == Uri.UriSchemeHttps) Secure(handler, tls, tls.ServerName ?? url.IdnHost);
+        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = ConnectTimeout };
+        if (url.Scheme == Uri.UriSchemeHttps) ConfigureTls(handler, tls, tls.ServerName ?? url.IdnHost);
         (Url, _http) = (url, new HttpClient(handler) { BaseAddress = url, Timeout = Timeout.InfiniteTimeSpan });
-        if (login is { Username: { } user, Password: { } password })
+        if (sasl is { Username: { } user, Password: { } password })
             _credentials = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user}:{password}")));
     }
 
@@ -38,31 +38,31 @@ internal sealed class AdminEndpoint : IDisposable
 
     /// <summary>Sends a GET. Throws on 401 and 403, and returns any other status to the caller.</summary>
     /// <param name="path">The path without a leading slash, such as <c>readyz?verbose</c>.</param>
-    /// <param name="longer">Extra time added to the request timeout.</param>
+    /// <param name="extraTimeout">Extra time added to the request timeout.</param>
     /// <param name="ct">Cancels the request.</param>
     /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
-    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan longer, CancellationToken ct) => SendAsync(path, json: null, longer, ct);
+    internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, TimeSpan extraTimeout, CancellationToken ct) => SendAsync(path, json: null, extraTimeout, ct);
 
     /// <summary>Sends a GET with the default timeout.</summary>
     internal Task<(HttpStatusCode Status, string Body)> GetAsync(string path, CancellationToken ct) => GetAsync(path, TimeSpan.Zero, ct);
 
     /// <summary>Sends a POST with <paramref name="json"/>, or a GET if that is null.</summary>
     /// <exception cref="CliException">The endpoint cannot be reached, or rejects this user.</exception>
-    internal async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? json, TimeSpan longer, CancellationToken ct)
+    internal async Task<(HttpStatusCode Status, string Body)> SendAsync(string path, string? json, TimeSpan extraTimeout, CancellationToken ct)
     {
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
         if (!WithholdsPassword) request.Headers.Authorization = _credentials;
         if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        end.CancelAfter(Patience + longer);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(RequestTimeout + extraTimeout);
         try
         {
-            using var response = await _http.SendAsync(request, end.Token);
-            var body = await response.Content.ReadAsStringAsync(end.Token);
-            if (request.Headers.Authorization is null && _credentials is not null && AsksForPassword(response, body))
+            using var response = await _http.SendAsync(request, timeout.Token);
+            var body = await response.Content.ReadAsStringAsync(timeout.Token);
+            if (request.Headers.Authorization is null && _credentials is not null && IsAuthenticationChallenge(response, body))
             {
                 WithholdsPassword = false;
-                return await SendAsync(path, json, longer, ct);
+                return await SendAsync(path, json, extraTimeout, ct);
             }
 
             return response.StatusCode is not (HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
@@ -71,7 +71,7 @@ internal sealed class AdminEndpoint : IDisposable
                     ExitCode.NotAuthorized,
                     $"The admin endpoint {Url} denied access.",
                     response.StatusCode == HttpStatusCode.Forbidden
-                        ? $"{AdminApiCall.ProblemIn(body)?.Detail ?? "This user is not authorized to describe the cluster."} (HTTP 403)"
+                        ? $"{AdminApiCall.ParseProblem(body)?.Detail ?? "This user is not authorized to describe the cluster."} (HTTP 403)"
                         : "Authentication failed: credentials are missing or invalid. (HTTP 401)",
                     $"Use --sasl-user with a user who is authorized to {(json is null ? "describe the cluster" : "make this change")}. The password is sent only over HTTPS or to localhost.");
         }
@@ -80,40 +80,40 @@ internal sealed class AdminEndpoint : IDisposable
             throw new CliException(
                 ExitCode.CannotConnect,
                 $"Cannot reach the admin endpoint {Url}.",
-                _distrust ?? (e is HttpRequestException ? e.Message : "The request timed out."),
+                _certificateError ?? (e is HttpRequestException ? e.Message : "The request timed out."),
                 "Check --admin-url. Only RaftLog has this endpoint; Apache Kafka does not.");
         }
     }
 
     public void Dispose() => _http.Dispose();
 
-    private static bool AsksForPassword(HttpResponseMessage response, string body) => response.StatusCode switch
+    private static bool IsAuthenticationChallenge(HttpResponseMessage response, string body) => response.StatusCode switch
     {
         HttpStatusCode.Unauthorized => response.Headers.WwwAuthenticate.ToString().Contains("realm=\"RaftLog\"", StringComparison.Ordinal),
-        HttpStatusCode.Forbidden => AdminApiCall.ProblemIn(body)?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
+        HttpStatusCode.Forbidden => AdminApiCall.ParseProblem(body)?.Code?.EndsWith("_AUTHORIZATION_FAILED", StringComparison.Ordinal) == true,
         _ => false,
     };
 
-    private void Secure(SocketsHttpHandler handler, TlsOptions tls, string name)
+    private void ConfigureTls(SocketsHttpHandler handler, TlsOptions tls, string name)
     {
         try
         {
             var trust = TlsFiles.ReadTrust(tls);
-            handler.SslOptions.ClientCertificateContext = TlsFiles.ReadOwn(tls);
+            handler.SslOptions.ClientCertificateContext = TlsFiles.ReadClientCertificate(tls);
             handler.SslOptions.CertificateChainPolicy = trust.Policy();
             handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
             {
                 // The handler validated the certificate against the URL's host. Use the configured server name instead.
-                if (tls.ServerName is not null && certificate is X509Certificate2 own)
-                    errors = own.MatchesHostname(name) ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
-                _distrust = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy) ? Failures.InFlags($"{detail} {remedy}") : null;
-                return _distrust is null;
+                if (tls.ServerName is not null && certificate is X509Certificate2 serverCertificate)
+                    errors = serverCertificate.MatchesHostname(name) ? errors & ~SslPolicyErrors.RemoteCertificateNameMismatch : errors | SslPolicyErrors.RemoteCertificateNameMismatch;
+                _certificateError = trust.ProblemWith(name, certificate, chain, errors) is var (detail, remedy) ? Failures.ReplaceOptionNames($"{detail} {remedy}") : null;
+                return _certificateError is null;
             };
         }
         catch (TlsFileException e)
         {
             handler.Dispose();
-            throw new CliException(ExitCode.WrongUse, "A certificate cannot be read.", Failures.InFlags(e.Message), "Check that it is the right file.");
+            throw new CliException(ExitCode.UsageError, "A certificate cannot be read.", Failures.ReplaceOptionNames(e.Message), "Check that it is the right file.");
         }
     }
 }

@@ -16,14 +16,14 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
 
     internal ConnectionSettings Settings => settings;
 
-    private ConnectionOptions Options => run.Tree.Connection;
+    private ConnectionOptions Options => run.Root.Connection;
 
     /// <summary>Returns the client options, for commands that create their own clients.</summary>
     /// <exception cref="CliException">A secret is missing.</exception>
     internal async Task<RaftLogClientOptions> ClientOptionsAsync()
     {
         if (_clientOptions is not null) return _clientOptions;
-        run.Terminal.Detail(settings.All.Select(static set => $"{set.Key.Key}: {set.Value.Value} (from {set.Value.Source})"));
+        run.Terminal.WriteVerbose(settings.All.Select(static set => $"{set.Key.Key}: {set.Value.Value} (from {set.Value.Source})"));
         return _clientOptions = new RaftLogClientOptions
         {
             BootstrapServers = settings.BootstrapServers,
@@ -46,10 +46,10 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
             await _client.ConnectAsync(run.Token);
             return _client;
         }
-        catch (RaftLogException e) when (Failures.Explain(e) is var failure)
+        catch (RaftLogException e) when (Failures.Translate(e) is var failure)
         {
             var what = $"Cannot {(failure.ExitCode == ExitCode.NotAuthorized ? "authenticate to" : "reach")} {settings.BootstrapServers}.";
-            throw new CliException(failure.ExitCode, what, failure.Why, failure.Advice) { Code = failure.Code };
+            throw new CliException(failure.ExitCode, what, failure.Reason, failure.Advice) { Code = failure.Code };
         }
     }
 
@@ -59,11 +59,11 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
     internal async Task<AdminEndpoint> OpenAdminAsync(Uri? url = null)
     {
         url ??= settings.AdminUrl;
-        var login = (await ClientOptionsAsync()).Sasl;
+        var sasl = (await ClientOptionsAsync()).Sasl;
 
         // Unlike SCRAM, HTTP Basic authentication sends the password in clear text.
-        var mayLogIn = url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsOn(Options.AllowUnencryptedSecrets);
-        return new AdminEndpoint(url, ReadTls(), mayLogIn ? login : null);
+        var maySendPassword = url.Scheme == Uri.UriSchemeHttps || url.IsLoopback || settings.IsEnabled(Options.AllowUnencryptedSecrets);
+        return new AdminEndpoint(url, ReadTls(), maySendPassword ? sasl : null);
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -73,44 +73,44 @@ internal sealed class Connection(Invocation run, ConnectionSettings settings, Co
         CaFile = settings[Options.TlsCa],
         CertificateFile = settings[Options.TlsCert],
         KeyFile = settings[Options.TlsKey],
-        KeyPassword = SecretOf(Options.TlsKeyPasswordFile),
+        KeyPassword = ReadSecret(Options.TlsKeyPasswordFile),
         ServerName = settings[Options.TlsServerName],
     };
 
     private async Task<SaslOptions> ReadSaslAsync(SaslMechanism mechanism)
     {
-        var sasl = new SaslOptions { Mechanism = mechanism, AllowUnencryptedSecrets = settings.IsOn(Options.AllowUnencryptedSecrets) };
+        var sasl = new SaslOptions { Mechanism = mechanism, AllowUnencryptedSecrets = settings.IsEnabled(Options.AllowUnencryptedSecrets) };
         if (mechanism == SaslMechanism.OAuthBearer)
         {
-            var token = SecretOf(Options.SaslTokenFile) ?? throw Missing("token", Options.SaslTokenFile);
+            var token = ReadSecret(Options.SaslTokenFile) ?? throw MissingSecretError("token", Options.SaslTokenFile);
 
             // Reread the file each time: the token may be renewed while a consumer runs.
-            return sasl with { TokenProvider = _ => ValueTask.FromResult(File.Exists(settings[Options.SaslTokenFile]) ? SecretOf(Options.SaslTokenFile) ?? token : token) };
+            return sasl with { TokenProvider = _ => ValueTask.FromResult(File.Exists(settings[Options.SaslTokenFile]) ? ReadSecret(Options.SaslTokenFile) ?? token : token) };
         }
 
         var user = settings[Options.SaslUser];
         var prompt = first is null ? $"Password for {user}" : $"Password for {user} at {settings.BootstrapServers}";
-        var password = SecretOf(Options.SaslPasswordFile) ?? (run.CliEnvironment.IsInTerminal ? await run.Terminal.AskSecretAsync(prompt, run.Token) : "");
-        return password.Length > 0 ? sasl with { Username = user, Password = password } : throw Missing($"password for {user}", Options.SaslPasswordFile);
+        var password = ReadSecret(Options.SaslPasswordFile) ?? (run.CliEnvironment.IsStdinTerminal ? await run.Terminal.PromptSecretAsync(prompt, run.Token) : "");
+        return password.Length > 0 ? sasl with { Username = user, Password = password } : throw MissingSecretError($"password for {user}", Options.SaslPasswordFile);
     }
 
-    private string? SecretOf(Setting file) =>
+    private string? ReadSecret(Setting file) =>
         settings[file] is { } path ? UserFile.ReadSecret(file.Option.Name, path)
-        : IsMeantForFirst(file) ? null
+        : BelongsToFirstCluster(file) ? null
         : run.CliEnvironment.Variable(SecretVariable(file));
 
     /// <summary>
     /// True if the secret's environment variable belongs to the first cluster and must not be sent to this one. The same user may reuse it with
     /// SCRAM, which does not send the password.
     /// </summary>
-    private bool IsMeantForFirst(Setting file) =>
+    private bool BelongsToFirstCluster(Setting file) =>
         first?.Mechanism is { } mechanism && first[file] is null && file == (mechanism == SaslMechanism.OAuthBearer ? Options.SaslTokenFile : Options.SaslPasswordFile)
         && !(settings.Mechanism is SaslMechanism.ScramSha256 or SaslMechanism.ScramSha512 && settings[Options.SaslUser] == first[Options.SaslUser]);
 
     private static string SecretVariable(Setting file) => file.Variable[..^"_FILE".Length];
 
-    private CliException Missing(string secret, Setting file) => new(
-        ExitCode.WrongUse,
+    private CliException MissingSecretError(string secret, Setting file) => new(
+        ExitCode.UsageError,
         "Cannot authenticate.",
         $"No {secret} was provided.",
         first is null ? $"Use {file.Option.Name}, or set {SecretVariable(file)}." : $"Set {file.Key} in the profile for {settings.BootstrapServers}.");

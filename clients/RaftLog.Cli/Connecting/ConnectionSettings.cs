@@ -21,9 +21,9 @@ internal sealed class ConnectionSettings
 
     private readonly OrderedDictionary<Setting, (string Value, string Source)> _values = [];
     private readonly ConnectionOptions _options;
-    private readonly int _usualAdminPort;
+    private readonly int _defaultAdminPort;
 
-    private ConnectionSettings(Invocation run) => (_options, _usualAdminPort) = (run.Tree.Connection, run.CliEnvironment.UsualAdminPort);
+    private ConnectionSettings(Invocation run) => (_options, _defaultAdminPort) = (run.Root.Connection, run.CliEnvironment.DefaultAdminPort);
 
     /// <summary>The settings that have a value.</summary>
     internal IReadOnlyDictionary<Setting, (string Value, string Source)> All => _values;
@@ -31,7 +31,7 @@ internal sealed class ConnectionSettings
     internal string BootstrapServers => this[_options.BootstrapServers] ?? DefaultServers;
 
     internal bool HasTls => this[_options.Tls] is not null
-        ? IsOn(_options.Tls)
+        ? IsEnabled(_options.Tls)
         : (this[_options.TlsCa] ?? this[_options.TlsCert] ?? this[_options.TlsServerName]) is not null;
 
     internal Uri AdminUrl => AdminUrls[0];
@@ -39,7 +39,7 @@ internal sealed class ConnectionSettings
     /// <summary>The configured admin URL, or else the default admin port of each bootstrap server.</summary>
     internal IReadOnlyList<Uri> AdminUrls => this[_options.AdminUrl] is { } url
         ? [new Uri(url.TrimEnd('/') + "/")]
-        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _usualAdminPort).Uri).Distinct()];
+        : [.. BrokerAddress.ParseList(BootstrapServers).Select(server => new UriBuilder(HasTls ? "https" : "http", server.Host, _defaultAdminPort).Uri).Distinct()];
 
     /// <summary>True if no admin URL is configured. <see cref="AdminUrls"/> may then belong to another cluster on the same hosts.</summary>
     internal bool IsAdminUrlGuessed => this[_options.AdminUrl] is null;
@@ -55,47 +55,47 @@ internal sealed class ConnectionSettings
     internal string? this[Setting setting] => _values.TryGetValue(setting, out var found) ? found.Value : null;
 
     /// <exception cref="CliException">A value is invalid, or the profile does not exist.</exception>
-    internal static ConnectionSettings Of(Invocation run)
+    internal static ConnectionSettings Resolve(Invocation run)
     {
-        var (options, cliEnvironment, profile) = (run.Tree.Connection, run.CliEnvironment, run.Get(run.Tree.Connection.Profile));
+        var (options, cliEnvironment, profile) = (run.Root.Connection, run.CliEnvironment, run.Get(run.Root.Connection.Profile));
         var settings = new ConnectionSettings(run);
-        settings.TakeFlags(run);
-        if (profile is not null) settings.Take(ProfileFile.Read(run), profile);
-        settings.Take(setting => cliEnvironment.Variable(setting.Variable), static setting => setting.Variable, cliEnvironment.Folder);
-        if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen) settings.Take(ProfileFile.Read(run), chosen);
-        else if (profile is null && settings[options.BootstrapServers] is null && ProfileFile.Read(run) is { Current: { } current } file) settings.Take(file, current);
-        return settings.Checked();
+        settings.MergeFlags(run);
+        if (profile is not null) settings.Merge(ProfileFile.Read(run), profile);
+        settings.Merge(setting => cliEnvironment.Variable(setting.Variable), static setting => setting.Variable, cliEnvironment.WorkingDirectory);
+        if (profile is null && cliEnvironment.Variable(ProfileFile.Variable) is { } chosen) settings.Merge(ProfileFile.Read(run), chosen);
+        else if (profile is null && settings[options.BootstrapServers] is null && ProfileFile.Read(run) is { Current: { } current } file) settings.Merge(file, current);
+        return settings.Validate();
     }
 
     /// <summary>Reads the settings from one profile only.</summary>
-    /// <inheritdoc cref="Of"/>
-    internal static ConnectionSettings OfProfile(Invocation run, string name)
+    /// <inheritdoc cref="Resolve"/>
+    internal static ConnectionSettings FromProfile(Invocation run, string name)
     {
         var settings = new ConnectionSettings(run);
-        settings.Take(ProfileFile.Read(run), name);
-        return settings.Checked();
+        settings.Merge(ProfileFile.Read(run), name);
+        return settings.Validate();
     }
 
     /// <summary>Reads the settings from the command line only.</summary>
-    /// <inheritdoc cref="Of"/>
-    internal static ConnectionSettings OfFlags(Invocation run)
+    /// <inheritdoc cref="Resolve"/>
+    internal static ConnectionSettings FromFlags(Invocation run)
     {
         var settings = new ConnectionSettings(run);
-        settings.TakeFlags(run);
-        return settings.Checked();
+        settings.MergeFlags(run);
+        return settings.Validate();
     }
 
-    internal bool IsOn(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
+    internal bool IsEnabled(Setting setting) => this[setting]?.ToUpperInvariant() is "TRUE" or "1";
 
-    private void TakeFlags(Invocation run) => Take(setting => setting.FlagIn(run), static setting => setting.Option.Name, run.CliEnvironment.Folder);
+    private void MergeFlags(Invocation run) => Merge(setting => setting.GetFlagValue(run), static setting => setting.Option.Name, run.CliEnvironment.WorkingDirectory);
 
-    private void Take(ProfileFile file, string name)
+    private void Merge(ProfileFile file, string name)
     {
         var profile = file.Find(name);
-        Take(setting => profile.GetValueOrDefault(setting.Key), _ => $"profile {name}", file.Folder);
+        Merge(setting => profile.GetValueOrDefault(setting.Key), _ => $"profile {name}", file.Folder);
     }
 
-    private void Take(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, string folder)
+    private void Merge(Func<Setting, string?> valueOf, Func<Setting, string> sourceOf, string folder)
     {
         foreach (var setting in _options.All)
         {
@@ -103,21 +103,21 @@ internal sealed class ConnectionSettings
         }
     }
 
-    private ConnectionSettings Checked()
+    private ConnectionSettings Validate()
     {
         foreach (var (setting, (value, source)) in _values)
         {
-            if (ProblemWith(setting, value) is { } problem) throw Wrong($"{setting.Key} (from {source}) {problem}.");
+            if (ValidateValue(setting, value) is { } problem) throw InvalidSettingsError($"{setting.Key} (from {source}) {problem}.");
         }
 
-        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw Wrong("--tls-key requires --tls-cert.");
-        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw Wrong("This --sasl-mechanism requires --sasl-user.");
-        if (Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !HasTls && !IsOn(_options.AllowUnencryptedSecrets))
-            throw Wrong("PLAIN and OAUTHBEARER send the secret in clear text: add --tls, or --allow-unencrypted-secrets on a trusted network.");
+        if (this[_options.TlsKey] is not null && this[_options.TlsCert] is null) throw InvalidSettingsError("--tls-key requires --tls-cert.");
+        if (Mechanism is not (null or SaslMechanism.OAuthBearer) && this[_options.SaslUser] is null) throw InvalidSettingsError("This --sasl-mechanism requires --sasl-user.");
+        if (Mechanism is SaslMechanism.Plain or SaslMechanism.OAuthBearer && !HasTls && !IsEnabled(_options.AllowUnencryptedSecrets))
+            throw InvalidSettingsError("PLAIN and OAUTHBEARER send the secret in clear text: add --tls, or --allow-unencrypted-secrets on a trusted network.");
         return this;
     }
 
-    private string? ProblemWith(Setting setting, string value)
+    private string? ValidateValue(Setting setting, string value)
     {
         if (setting.Option is Option<bool>) return value.ToUpperInvariant() is "TRUE" or "FALSE" or "1" or "0" ? null : $"is '{value}', but must be true or false";
         if (setting == _options.SaslMechanism) return Mechanisms.ContainsKey(value) ? null : $"is '{value}', but must be one of {string.Join(", ", Mechanisms.Keys)}";
@@ -125,10 +125,10 @@ internal sealed class ConnectionSettings
         // Do not echo addresses in errors: they may contain passwords.
         if (setting == _options.AdminUrl)
             return Uri.TryCreate(value, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" } ? null : "must be a URL such as http://localhost:9644, without credentials";
-        return setting != _options.BootstrapServers || AreBrokers(value) ? null : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
+        return setting != _options.BootstrapServers || IsValidBrokerList(value) ? null : "must be a list of addresses such as localhost:9092 or node1:9092,node2:9092";
     }
 
-    private static bool AreBrokers(string servers)
+    private static bool IsValidBrokerList(string servers)
     {
         try
         {
@@ -140,5 +140,5 @@ internal sealed class ConnectionSettings
         }
     }
 
-    private static CliException Wrong(string why) => new(ExitCode.WrongUse, "Invalid connection settings.", why, "List the connection options: raftlog --help");
+    private static CliException InvalidSettingsError(string why) => new(ExitCode.UsageError, "Invalid connection settings.", why, "List the connection options: raftlog --help");
 }

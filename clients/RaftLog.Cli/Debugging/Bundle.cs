@@ -9,7 +9,7 @@ namespace RaftLog.Cli.Debugging;
 /// </summary>
 internal sealed class Bundle(CancellationToken ct)
 {
-    private static readonly TimeSpan PartMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, byte[]> _files = new(StringComparer.Ordinal);
@@ -21,14 +21,14 @@ internal sealed class Bundle(CancellationToken ct)
     internal IEnumerable<string> Files => _files.Keys;
 
     /// <summary>Adds a list in the format of <c>--output json</c>.</summary>
-    internal void Add(string name, string kind, params IEnumerable<Row> rows) => Keep(name, JsonOf(kind, rows));
+    internal void Add(string name, string kind, params IEnumerable<Row> rows) => AddFile(name, JsonOf(kind, rows));
 
     /// <inheritdoc cref="Add"/>
-    internal Task AddAsync(string name, string kind, Func<CancellationToken, Task<IEnumerable<Row>>> ask) => TryAsync(name, async soon => JsonOf(kind, await ask(soon)));
+    internal Task AddAsync(string name, string kind, Func<CancellationToken, Task<IEnumerable<Row>>> fetch) => TryAddAsync(name, async timeout => JsonOf(kind, await fetch(timeout)));
 
-    internal Task AddTextAsync(string name, Func<CancellationToken, Task<string>> ask) => TryAsync(name, async soon => Encoding.UTF8.GetBytes(await ask(soon)));
+    internal Task AddTextAsync(string name, Func<CancellationToken, Task<string>> fetch) => TryAddAsync(name, async timeout => Encoding.UTF8.GetBytes(await fetch(timeout)));
 
-    internal void LeaveOut(string name, string why)
+    internal void MarkMissing(string name, string why)
     {
         lock (_gate) _missing[name] = why;
     }
@@ -62,26 +62,26 @@ internal sealed class Bundle(CancellationToken ct)
         return bytes.ToArray();
     }
 
-    private void Keep(string name, byte[] bytes)
+    private void AddFile(string name, byte[] bytes)
     {
         lock (_gate) _files[name] = bytes;
     }
 
-    private async Task TryAsync(string name, Func<CancellationToken, Task<byte[]>> ask)
+    private async Task TryAddAsync(string name, Func<CancellationToken, Task<byte[]>> fetch)
     {
-        using var soon = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        soon.CancelAfter(PartMax);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        timeout.CancelAfter(PartTimeout);
         try
         {
-            Keep(name, await ask(soon.Token));
+            AddFile(name, await fetch(timeout.Token));
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            LeaveOut(name, $"Timed out after {DisplayFormat.Duration(PartMax)}.");
+            MarkMissing(name, $"Timed out after {DisplayFormat.Duration(PartTimeout)}.");
         }
-        catch (Exception e) when (Failures.Explain(e) is { } failure)
+        catch (Exception e) when (Failures.Translate(e) is { } failure)
         {
-            LeaveOut(name, $"{failure.Message} {failure.Why}");
+            MarkMissing(name, $"{failure.Message} {failure.Reason}");
         }
     }
 }

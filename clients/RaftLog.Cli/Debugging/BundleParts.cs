@@ -9,30 +9,30 @@ namespace RaftLog.Cli.Debugging;
 /// <summary>Collects the contents of a <see cref="Bundle"/>. It reads no records, and brokers do not return sensitive configs.</summary>
 internal static class BundleParts
 {
-    private const string NoLeader = "The controller did not respond.";
+    private const string NoController = "The controller did not respond.";
 
     private static readonly (string Path, string File)[] Pages = [("metrics", "metrics.txt"), ("readyz?verbose", "readyz.txt"), ("restartz", "restartz.txt")];
 
-    internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterStateSnapshot survey)
+    internal static Task AddClusterAsync(Bundle bundle, AdminClient admin, ClusterStateSnapshot snapshot)
     {
-        bundle.Add("status.json", "ClusterStatus", ClusterRows.Status(survey));
-        bundle.Add("health.json", "ClusterHealth", new Diagnosis(survey).ToRow());
-        bundle.Add("partitions.json", "PartitionList", survey.Partitions.Select(p => RowOf(survey, p.Name, p.State)));
-        if (survey.Quorum is { } quorum) bundle.Add("raft.json", "ClusterRaft", ClusterRows.Raft(quorum));
-        else bundle.LeaveOut("raft.json", NoLeader);
-        if (survey.Moves is { } moves) bundle.Add("moves.json", "MoveList", ClusterRows.Moves(moves));
-        else bundle.LeaveOut("moves.json", NoLeader);
-        foreach (var broker in survey.Cluster.Brokers.Where(broker => !survey.LogDirs.ContainsKey(broker.Id)))
-            bundle.LeaveOut(ConfigsFile(broker.Id), broker.IsFenced ? "The broker is down." : "The broker did not respond.");
+        bundle.Add("status.json", "ClusterStatus", ClusterRows.Status(snapshot));
+        bundle.Add("health.json", "ClusterHealth", new Diagnosis(snapshot).ToRow());
+        bundle.Add("partitions.json", "PartitionList", snapshot.Partitions.Select(p => RowOf(snapshot, p.Name, p.State)));
+        if (snapshot.Quorum is { } quorum) bundle.Add("raft.json", "ClusterRaft", ClusterRows.Raft(quorum));
+        else bundle.MarkMissing("raft.json", NoController);
+        if (snapshot.Reassignments is { } reassignments) bundle.Add("moves.json", "MoveList", ClusterRows.Reassignments(reassignments));
+        else bundle.MarkMissing("moves.json", NoController);
+        foreach (var broker in snapshot.Cluster.Brokers.Where(broker => !snapshot.LogDirs.ContainsKey(broker.Id)))
+            bundle.MarkMissing(ConfigsFile(broker.Id), broker.IsFenced ? "The broker is down." : "The broker did not respond.");
         return Task.WhenAll(
         [
             bundle.AddAsync("features.json", "FeatureList", async ct => ClusterRows.Features(await admin.DescribeFeaturesAsync(ct))),
-            bundle.AddAsync("topic-configs.json", "TopicConfigList", ct => TopicConfigsAsync(admin, survey, ct)),
+            bundle.AddAsync("topic-configs.json", "TopicConfigList", ct => TopicConfigsAsync(admin, snapshot, ct)),
             bundle.AddAsync("groups.json", "GroupList", async ct => await admin.ListGroupsAsync(ct).Select(RowOf).ToListAsync(ct)),
             bundle.AddAsync("transactions.json", "TransactionList", async ct => await admin.ListTransactionsAsync(ct).Select(TxnList.RowOf).ToListAsync(ct)),
             bundle.AddAsync("quotas.json", "QuotaList", async ct => await admin.ListQuotasAsync(ct).SelectMany(static q => QuotaCommandOptions.RowsOf(q.Entity, q.Quotas)).ToListAsync(ct)),
-            bundle.AddAsync("acls.json", "AclList", ct => RulesAsync(admin, ct)),
-            .. survey.LogDirs.Keys.Select(broker =>
+            bundle.AddAsync("acls.json", "AclList", ct => AclsAsync(admin, ct)),
+            .. snapshot.LogDirs.Keys.Select(broker =>
                 bundle.AddAsync(ConfigsFile(broker), "BrokerConfigList", async ct => RowsOf(await admin.DescribeBrokerConfigAsync(broker, ct)))),
         ]);
     }
@@ -52,10 +52,10 @@ internal static class BundleParts
 
     private static string ConfigsFile(int broker) => $"broker-{broker}-configs.json";
 
-    private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterStateSnapshot survey, CancellationToken ct)
+    private static async Task<IEnumerable<Row>> TopicConfigsAsync(AdminClient admin, ClusterStateSnapshot snapshot, CancellationToken ct)
     {
         var rows = new List<Row>();
-        foreach (var topic in survey.Topics)
+        foreach (var topic in snapshot.Topics)
         {
             try
             {
@@ -71,7 +71,7 @@ internal static class BundleParts
         return rows;
     }
 
-    private static async Task<IEnumerable<Row>> RulesAsync(AdminClient admin, CancellationToken ct)
+    private static async Task<IEnumerable<Row>> AclsAsync(AdminClient admin, CancellationToken ct)
     {
         try
         {
@@ -89,13 +89,13 @@ internal static class BundleParts
 
     private static Row RowOf(GroupListing group) => new() { { "groupId", group.GroupId }, { "state", group.State }, { "type", group.Type } };
 
-    private static Row RowOf(ClusterStateSnapshot survey, TopicPartition name, PartitionDescription state) => new()
+    private static Row RowOf(ClusterStateSnapshot snapshot, TopicPartition name, PartitionDescription state) => new()
     {
         { "topic", name.Topic },
         { "partition", name.Partition },
         { "leader", state.Leader < 0 ? null : (long?)state.Leader },
         { "replicas", Cell.List(state.Replicas) },
         { "inSyncReplicas", Cell.List(state.InSyncReplicas) },
-        { "sizeBytes", Cell.Bytes(survey.BytesOf(name)) },
+        { "sizeBytes", Cell.Bytes(snapshot.BytesOf(name)) },
     };
 }

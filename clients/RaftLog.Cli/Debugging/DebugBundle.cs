@@ -8,7 +8,7 @@ namespace RaftLog.Cli.Debugging;
 internal sealed class DebugBundle : Verb
 {
     private readonly Option<string?> _file = Values.Text("--file", "FILE", "The zip file to create. It must not exist. Default: raftlog-bundle-TIME.zip.");
-    private readonly Option<Uri[]> _endpoints = Values.Many("--endpoint", "URL", "A broker's admin endpoint. Repeat for each broker. Default: --admin-url.", ParseUrl);
+    private readonly Option<Uri[]> _endpoints = Values.Repeatable("--endpoint", "URL", "A broker's admin endpoint. Repeat for each broker. Default: --admin-url.", ParseUrl);
 
     public DebugBundle()
         : base(
@@ -26,15 +26,15 @@ internal sealed class DebugBundle : Verb
         var now = DateTimeOffset.UtcNow;
         var path = run.CliEnvironment.FullPath(run.Get(_file) ?? string.Create(CultureInfo.InvariantCulture, $"raftlog-bundle-{now:yyyyMMdd-HHmmss}.zip"));
         if (Path.Exists(path)) throw new CliException(ExitCode.Conflict, "No bundle was written.", $"{path} already exists.", "Choose a different --file.");
-        if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.WrongUse($"Directory {Path.GetDirectoryName(path)} does not exist.");
+        if (!Directory.Exists(Path.GetDirectoryName(path))) throw run.UsageError($"Directory {Path.GetDirectoryName(path)} does not exist.");
         var bundle = new Bundle(run.Token);
-        var survey = await SurveyAsync(run, bundle);
+        var snapshot = await TakeSnapshotAsync(run, bundle);
         var row = new Row { { "file", path } };
         await run.ApplyAsync("DebugBundle", new Change($"write {path}", $"Wrote {path}.", row, async () =>
         {
-            var cluster = survey is null ? Task.CompletedTask : BundleParts.AddClusterAsync(bundle, (await run.ConnectAsync()).Admin, survey);
+            var cluster = snapshot is null ? Task.CompletedTask : BundleParts.AddClusterAsync(bundle, (await run.ConnectAsync()).Admin, snapshot);
             var urls = run.Get(_endpoints).Distinct().DefaultIfEmpty(run.Connection.Settings.AdminUrl);
-            await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, survey))]);
+            await Task.WhenAll([cluster, .. urls.Select(url => AddAsync(run, bundle, url, snapshot))]);
 
             var missing = Cell.Table(bundle.Missing.Select(static part => new Row { { "missing", part.Key }, { "why", part.Value } }));
             bundle.Add("manifest.json", "BundleManifest", new Row { { "taken", now }, { "version", BuildIdentity.Version }, { "files", Cell.List(bundle.Files) }, { "gaps", missing } });
@@ -47,35 +47,35 @@ internal sealed class DebugBundle : Verb
     /// Returns null if the Kafka listener is unreachable and --endpoint was given. The admin endpoint of a broker that cannot start still reports
     /// why.
     /// </summary>
-    private async Task<ClusterStateSnapshot?> SurveyAsync(Invocation run, Bundle bundle)
+    private async Task<ClusterStateSnapshot?> TakeSnapshotAsync(Invocation run, Bundle bundle)
     {
         try
         {
             return await ClusterStateSnapshot.TakeAsync((await run.ConnectAsync()).Admin, run.Token);
         }
-        catch (Exception e) when (run.Has(_endpoints) && Failures.Explain(e) is { ExitCode: ExitCode.CannotConnect or ExitCode.Failed } failure)
+        catch (Exception e) when (run.Has(_endpoints) && Failures.Translate(e) is { ExitCode: ExitCode.CannotConnect or ExitCode.Failed } failure)
         {
-            bundle.LeaveOut("cluster", $"{failure.Message} {failure.Why}");
+            bundle.MarkMissing("cluster", $"{failure.Message} {failure.Reason}");
             return null;
         }
     }
 
-    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterStateSnapshot? survey)
+    private async Task AddAsync(Invocation run, Bundle bundle, Uri url, ClusterStateSnapshot? snapshot)
     {
         using var endpoint = await run.Connection.OpenAdminAsync(url);
         var isGuessed = run.Connection.Settings.IsAdminUrlGuessed && !run.Has(_endpoints);
-        if (isGuessed && survey is not null && await MismatchAsync(run, endpoint, survey.Cluster.ClusterId) is { } mismatch)
-            bundle.LeaveOut("admin endpoint", $"{mismatch.Message} {mismatch.Why} {mismatch.Advice}");
+        if (isGuessed && snapshot is not null && await FindMismatchAsync(run, endpoint, snapshot.Cluster.ClusterId) is { } mismatch)
+            bundle.MarkMissing("admin endpoint", $"{mismatch.Message} {mismatch.Reason} {mismatch.Advice}");
         else
             await BundleParts.AddEndpointAsync(bundle, endpoint);
     }
 
     /// <summary>Ignores a failed check: a user rejected by the API may still read metrics and probes. Each page records its own failure.</summary>
-    private static async Task<CliException?> MismatchAsync(Invocation run, AdminEndpoint endpoint, string meant)
+    private static async Task<CliException?> FindMismatchAsync(Invocation run, AdminEndpoint endpoint, string expectedClusterId)
     {
         try
         {
-            return await GuessedEndpoint.MismatchAsync(run, endpoint, meant);
+            return await GuessedEndpoint.FindMismatchAsync(run, endpoint, expectedClusterId);
         }
         catch (CliException)
         {

@@ -19,9 +19,9 @@ internal sealed class DebugPing : Verb
     {
         var client = await run.ConnectAsync();
         var brokers = (await client.Admin.DescribeClusterAsync(run.Token)).Brokers;
-        var echoes = await Task.WhenAll(brokers.Select(broker => PingAsync(client, broker, run.Get(_count) ?? CountDefault, run.Token)));
-        run.Output.List("PingList", echoes.Select(RowOf), "No broker has registered yet.");
-        if (echoes.Where(static echo => echo.Problem is not null).ToList() is not [var first, ..] failed) return;
+        var results = await Task.WhenAll(brokers.Select(broker => PingAsync(client, broker, run.Get(_count) ?? CountDefault, run.Token)));
+        run.Output.List("PingList", results.Select(RowOf), "No broker has registered yet.");
+        if (results.Where(static result => result.Problem is not null).ToList() is not [var first, ..] failed) return;
         throw new CliException(
             ExitCode.CannotConnect,
             $"{failed.Count} of {DisplayFormat.Count(brokers.Count, "broker")} cannot be reached.",
@@ -39,7 +39,7 @@ internal sealed class DebugPing : Verb
             for (var i = 0; i <= count; i++)
             {
                 var start = Stopwatch.GetTimestamp();
-                using var answer = await client.Calls.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(address, OfferedVersions.NewRequest(), client.Options.ConnectTimeout, ct);
+                using var response = await client.Calls.RequestAsync<ApiVersionsRequest, ApiVersionsResponse>(address, BrokerApiVersions.NewRequest(), client.Options.ConnectTimeout, ct);
                 if (i > 0) times.Add(Stopwatch.GetElapsedTime(start));
             }
 
@@ -47,24 +47,24 @@ internal sealed class DebugPing : Verb
         }
         catch (CallFailedException e)
         {
-            return new PingResult(broker, [.. times.Order()], Failures.InFlags(e.Problem.Sentence));
+            return new PingResult(broker, [.. times.Order()], Failures.ReplaceOptionNames(e.Problem.Description));
         }
     }
 
-    private static Row RowOf(PingResult echo)
+    private static Row RowOf(PingResult result)
     {
         return new Row
         {
-            { "id", echo.Broker.Id },
-            { "address", ClusterRows.AddressOf(echo.Broker) },
-            { "answers", echo.Times.Length },
+            { "id", result.Broker.Id },
+            { "address", ClusterRows.AddressOf(result.Broker) },
+            { "answers", result.Times.Length },
             { "minMs", At(0) },
-            { "medianMs", At(echo.Times.Length / 2) },
-            { "maxMs", At(echo.Times.Length - 1) },
-            { "problem", echo.Problem },
+            { "medianMs", At(result.Times.Length / 2) },
+            { "maxMs", At(result.Times.Length - 1) },
+            { "problem", result.Problem },
         };
 
-        TimeSpan? At(int rank) => echo.Times.Length == 0 ? null : echo.Times[rank];
+        TimeSpan? At(int rank) => result.Times.Length == 0 ? null : result.Times[rank];
     }
 
     /// <summary>A broker's response times in ascending order, and the error that ended the pings, if any.</summary>

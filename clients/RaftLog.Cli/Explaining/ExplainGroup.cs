@@ -9,7 +9,7 @@ internal sealed class ExplainGroup : ExplainVerb<PositionTrend>
 {
     private const int RowsMax = 12;
 
-    private readonly Argument<string> _group = Values.Name("group", "The group.");
+    private readonly Argument<string> _group = Values.NameArgument("group", "The group.");
 
     public ExplainGroup()
         : base(
@@ -20,7 +20,7 @@ internal sealed class ExplainGroup : ExplainVerb<PositionTrend>
 
     protected override string Kind => "GroupExplanation";
 
-    protected override JsonTypeInfo<Explanation<PositionTrend>> Shape => ApiJson.Default.ExplanationPositionTrend;
+    protected override JsonTypeInfo<Explanation<PositionTrend>> ResponseType => ApiJson.Default.ExplanationPositionTrend;
 
     protected override string PathOf(Invocation run) => $"groups/{Uri.EscapeDataString(run.Get(_group))}";
 

@@ -8,7 +8,7 @@ namespace RaftLog.Cli.Explaining;
 /// <summary><c>raftlog explain partition</c></summary>
 internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
 {
-    private readonly Argument<TopicPartition> _partition = Values.One("partition", "The partition, as TOPIC/NUMBER.", Parse);
+    private readonly Argument<TopicPartition> _partition = Values.SingleArgument("partition", "The partition, as TOPIC/NUMBER.", Parse);
 
     public ExplainPartition()
         : base(
@@ -19,7 +19,7 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
 
     protected override string Kind => "PartitionExplanation";
 
-    protected override JsonTypeInfo<Explanation<ReplicaLook>> Shape => ApiJson.Default.ExplanationReplicaLook;
+    protected override JsonTypeInfo<Explanation<ReplicaLook>> ResponseType => ApiJson.Default.ExplanationReplicaLook;
 
     protected override string PathOf(Invocation run) =>
         string.Create(CultureInfo.InvariantCulture, $"partitions/{Uri.EscapeDataString(run.Get(_partition).Topic)}/{run.Get(_partition).Partition}");
@@ -27,8 +27,8 @@ internal sealed class ExplainPartition : ExplainVerb<ReplicaLook>
     protected override Row RowOf(ReplicaLook figures) => new()
     {
         { "broker", figures.Broker },
-        { "role", WordOf(figures.Role) },
-        { "state", WordOf(figures.State) },
+        { "role", CamelCase(figures.Role) },
+        { "state", CamelCase(figures.State) },
         { "term", figures.Term },
         { "endOffset", figures.EndOffset?.Value },
         { "sizeBytes", Cell.Bytes(figures.Bytes) },

@@ -19,7 +19,7 @@ internal sealed class ExplainSlow : ExplainVerb<ProduceTime>
 
     protected override string Kind => "ProduceExplanation";
 
-    protected override JsonTypeInfo<Explanation<ProduceTime>> Shape => ApiJson.Default.ExplanationProduceTime;
+    protected override JsonTypeInfo<Explanation<ProduceTime>> ResponseType => ApiJson.Default.ExplanationProduceTime;
 
     protected override string PathOf(Invocation run) => run.Get(_topic) is { } topic ? $"slow?topic={Uri.EscapeDataString(topic)}" : "slow";
 

@@ -6,15 +6,15 @@ internal static class Changes
     /// <exception cref="CliException">The user declined, or there is no terminal for the prompt.</exception>
     internal static async Task ConfirmAsync(Invocation run, IReadOnlyList<Change> changes, string? cluster)
     {
-        if (!run.CliEnvironment.IsInTerminal)
+        if (!run.CliEnvironment.IsStdinTerminal)
         {
             var others = changes.Count > 1 ? $", and {DisplayFormat.Count(changes.Count - 1, "more change")}" : "";
             throw new CliException(
-                ExitCode.WrongUse, "Nothing was changed.", $"This would {changes[0].Plan}{others}. Confirmation is required, but stdin is not a terminal.", "Add --yes to confirm, or --dry-run to preview.");
+                ExitCode.UsageError, "Nothing was changed.", $"This would {changes[0].Plan}{others}. Confirmation is required, but stdin is not a terminal.", "Add --yes to confirm, or --dry-run to preview.");
         }
 
-        foreach (var change in changes) run.Terminal.Show([$"This will {change.Plan}.", .. Table.Below(change.Row, isWide: false)]);
-        if (!await run.Terminal.AgreesAsync(cluster is null ? "Continue?" : $"Continue on {cluster}?", run.Token))
+        foreach (var change in changes) run.Terminal.WriteLines([$"This will {change.Plan}.", .. Table.FormatNested(change.Row, isWide: false)]);
+        if (!await run.Terminal.ConfirmAsync(cluster is null ? "Continue?" : $"Continue on {cluster}?", run.Token))
             throw new CliException(ExitCode.Failed, "Nothing was changed.", "The change was not confirmed.", "Answer y, or add --yes.");
     }
 
@@ -27,38 +27,38 @@ internal static class Changes
             if (run.IsDryRun)
             {
                 change.Row.Add("status", "planned");
-                run.Output.Tell(change.Row, $"Would {change.Plan}.");
+                run.Output.AddWithMessage(change.Row, $"Would {change.Plan}.");
             }
-            else if (await TryAsync(change) is { } failure)
+            else if (await TryApplyAsync(change) is { } failure)
             {
                 change.Row.Add("status", "failed");
-                change.Row.Add("error", run.Advise(failure).ToRow());
-                run.Output.Tell(change.Row, sentence: null);
+                change.Row.Add("error", run.WithConnectionFlags(failure).ToRow());
+                run.Output.AddWithMessage(change.Row, message: null);
                 failures.Add(failure);
             }
             else
             {
                 change.Row.Add("status", "done");
-                run.Output.Tell(change.Row, change.Done);
+                run.Output.AddWithMessage(change.Row, change.SuccessMessage);
             }
         }
 
         if (failures.Count == 0) return;
         if (changes.Count == 1) throw failures[0];
-        foreach (var failure in failures) run.Terminal.Fail(run.Advise(failure));
-        var isOneReason = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
+        foreach (var failure in failures) run.Terminal.WriteError(run.WithConnectionFlags(failure));
+        var allFailedAlike = failures.Count == changes.Count && failures.TrueForAll(failure => failure.ExitCode == failures[0].ExitCode);
         throw new CliException(
-            isOneReason ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "See the errors above.", "Retry only the failed changes.");
+            allFailedAlike ? failures[0].ExitCode : ExitCode.Failed, $"{failures.Count} of {changes.Count} changes failed.", "See the errors above.", "Retry only the failed changes.");
     }
 
-    private static async Task<CliException?> TryAsync(Change change)
+    private static async Task<CliException?> TryApplyAsync(Change change)
     {
         try
         {
             await change.Apply();
             return null;
         }
-        catch (Exception e) when (Failures.Explain(e) is { } failure)
+        catch (Exception e) when (Failures.Translate(e) is { } failure)
         {
             return failure;
         }

@@ -14,7 +14,7 @@ internal sealed record CliEnvironment
     public required IReadOnlyDictionary<string, string> Variables { get; init; }
 
     /// <summary>The base directory for relative paths.</summary>
-    public required string Folder { get; init; }
+    public required string WorkingDirectory { get; init; }
 
     /// <summary>Reads a line from the terminal without echo. Blocks.</summary>
     public required Func<string> ReadHidden { get; init; }
@@ -23,16 +23,16 @@ internal sealed record CliEnvironment
     public required Func<string[], CancellationToken, Task<int>> RunBroker { get; init; }
 
     /// <summary>The admin port to try when no admin URL is configured.</summary>
-    public int UsualAdminPort { get; init; } = 9644;
+    public int DefaultAdminPort { get; init; } = 9644;
 
-    public bool IsInTerminal { get; init; }
+    public bool IsStdinTerminal { get; init; }
 
-    public bool IsOutTerminal { get; init; }
+    public bool IsStdoutTerminal { get; init; }
 
-    public bool IsErrorTerminal { get; init; }
+    public bool IsStderrTerminal { get; init; }
 
     /// <summary>Returns an environment variable, or null if it is unset or empty.</summary>
     public string? Variable(string name) => Variables.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
 
-    public string FullPath(string path) => Path.GetFullPath(path, Folder);
+    public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
 }

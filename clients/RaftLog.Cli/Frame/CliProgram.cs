@@ -16,33 +16,33 @@ internal static class CliProgram
         var tree = new CommandTree();
         try
         {
-            if (arguments is [Suggest.Word, .. var words])
+            if (arguments is [Suggest.CommandName, .. var completionArguments])
             {
-                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, words, cliEnvironment, interrupt)).Select(static word => word + "\n"))));
-                return (int)ExitCode.Done;
+                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(string.Concat((await Suggest.ForAsync(tree, completionArguments, cliEnvironment, interrupt)).Select(static word => word + "\n"))));
+                return (int)ExitCode.Success;
             }
 
-            var line = tree.Read(arguments is ["--version"] ? ["version"] : arguments);
-            if (line.Action is HelpAction || arguments.Length == 0)
+            var parseResult = tree.ParseArguments(arguments is ["--version"] ? ["version"] : arguments);
+            if (parseResult.Action is HelpAction || arguments.Length == 0)
             {
-                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(line.CommandResult.Command)));
-                return (int)ExitCode.Done;
+                cliEnvironment.Out.Write(Encoding.UTF8.GetBytes(HelpText.Of(parseResult.CommandResult.Command)));
+                return (int)ExitCode.Success;
             }
 
-            await using var run = new Invocation(tree, line, cliEnvironment, interrupt);
-            var failure = UsageErrors.In(line) ?? await RunAsync((Verb)line.CommandResult.Command, run);
+            await using var run = new Invocation(tree, parseResult, cliEnvironment, interrupt);
+            var failure = UsageErrors.Find(parseResult) ?? await RunAsync((Verb)parseResult.CommandResult.Command, run);
             run.Output.End(failure);
-            if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.Fail(failure);
+            if (failure is { ExitCode: not ExitCode.Interrupted }) run.Terminal.WriteError(failure);
             return (int)(failure?.ExitCode ?? run.ExitCode);
         }
         catch (IOException e) when (Printer.IsBrokenPipe(e))
         {
             // The reader closed the pipe, as head does. This is not an error.
-            return (int)ExitCode.Done;
+            return (int)ExitCode.Success;
         }
         catch (IOException e)
         {
-            new Terminal(cliEnvironment).Fail(new CliException(ExitCode.Failed, "Cannot write to stdout.", e.Message, "Check the file or pipe that stdout is redirected to."));
+            new Terminal(cliEnvironment).WriteError(new CliException(ExitCode.Failed, "Cannot write to stdout.", e.Message, "Check the file or pipe that stdout is redirected to."));
             return (int)ExitCode.Failed;
         }
     }
@@ -63,8 +63,8 @@ internal static class CliProgram
         }
         catch (Exception e) when (!Printer.IsBrokenPipe(e))
         {
-            run.Terminal.Detail(e.ToString().Split('\n'));
-            return Failures.Explain(e) is { } failure ? run.Advise(failure) : new CliException(
+            run.Terminal.WriteVerbose(e.ToString().Split('\n'));
+            return Failures.Translate(e) is { } failure ? run.WithConnectionFlags(failure) : new CliException(
                 ExitCode.Failed, $"{CliRootCommand.PathOf(verb)} failed unexpectedly.", $"{e.GetType().Name}: {e.Message}", "Run it again with --verbose, and include the output in a bug report.");
         }
     }

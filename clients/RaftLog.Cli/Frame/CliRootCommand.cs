@@ -26,5 +26,5 @@ internal abstract class CliRootCommand : Command
         command.Parents.OfType<Command>().FirstOrDefault() is { } parent ? $"{PathOf(parent)} {command.Name}" : command.Name;
 
     /// <summary>Parses with response files disabled: an argument that starts with <c>@</c> is an offset or user text.</summary>
-    internal ParseResult Read(IReadOnlyList<string> arguments) => Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
+    internal ParseResult ParseArguments(IReadOnlyList<string> arguments) => Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
 }

@@ -3,12 +3,12 @@ namespace RaftLog.Cli;
 /// <summary>Process exit codes. Scripts rely on these values.</summary>
 internal enum ExitCode
 {
-    Done = 0,
+    Success = 0,
 
     /// <summary>A general failure, including the failure of one item out of several.</summary>
     Failed = 1,
 
-    WrongUse = 2,
+    UsageError = 2,
     CannotConnect = 3,
     NotAuthorized = 4,
     NotFound = 5,

@@ -23,26 +23,26 @@ internal static class Failures
     ];
 
     /// <summary>Returns the user-facing error, or null if the exception indicates a bug in this program.</summary>
-    internal static CliException? Explain(Exception exception) => exception switch
+    internal static CliException? Translate(Exception exception) => exception switch
     {
         CliException explained => explained,
-        RaftLogException failure => Explain(failure),
+        RaftLogException failure => Translate(failure),
         IOException or UnauthorizedAccessException =>
             new CliException(ExitCode.Failed, "A file operation failed.", exception.Message, "Check the path, the file permissions and the free disk space."),
         _ => null,
     };
 
-    internal static CliException Explain(RaftLogException failure)
+    internal static CliException Translate(RaftLogException failure)
     {
         var (code, name) = (failure.ErrorCode, failure.ErrorCode.ProtocolName());
         var advice = failure.Problem.Remedy ?? AdviceFor(code) ?? ErrorRemedies.For(code);
-        var what = failure.Where is null ? $"{failure.What} failed." : $"{failure.What} failed at {failure.Where}.";
-        return new CliException(ExitCodeOf(code), what, $"{InFlags(failure.Problem.Sentence)} ({name})", InFlags(advice)) { Code = name };
+        var what = failure.Where is null ? $"{failure.Operation} failed." : $"{failure.Operation} failed at {failure.Where}.";
+        return new CliException(ExitCodeOf(code), what, $"{ReplaceOptionNames(failure.Problem.Description)} ({name})", ReplaceOptionNames(advice)) { Code = name };
     }
 
     /// <summary>Replaces client option names in a message with CLI flags.</summary>
-    internal static string InFlags(string sentence) =>
-        Flags.Aggregate(sentence, static (text, pair) => text.Replace(pair.Option, pair.Flag, StringComparison.Ordinal));
+    internal static string ReplaceOptionNames(string message) =>
+        Flags.Aggregate(message, static (text, pair) => text.Replace(pair.Option, pair.Flag, StringComparison.Ordinal));
 
     private static ExitCode ExitCodeOf(ErrorCode code) => code switch
     {

@@ -5,24 +5,24 @@ namespace RaftLog.Cli;
 /// <summary>One execution of a command: its parsed arguments, cluster connection and output.</summary>
 internal sealed class Invocation : IAsyncDisposable
 {
-    private readonly ParseResult _line;
-    private readonly CancellationTokenSource _end;
+    private readonly ParseResult _parseResult;
+    private readonly CancellationTokenSource _cancellation;
     private readonly CancellationToken _interrupt;
     private Connection? _connection;
 
-    internal Invocation(CliRootCommand tree, ParseResult line, CliEnvironment cliEnvironment, CancellationToken interrupt)
+    internal Invocation(CliRootCommand root, ParseResult parseResult, CliEnvironment cliEnvironment, CancellationToken interrupt)
     {
-        (Tree, _line, CliEnvironment, _interrupt) = (tree, line, cliEnvironment, interrupt);
-        var globals = tree.Globals;
-        _end = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
-        Timeout = GetIfRight(globals.Timeout);
-        if (Timeout is { } timeout) _end.CancelAfter(timeout);
-        var hasColor = !GetIfRight(globals.NoColor) && cliEnvironment.Variable("NO_COLOR") is null && cliEnvironment.Variable("TERM") != "dumb";
-        Terminal = new Terminal(cliEnvironment) { IsQuiet = GetIfRight(globals.Quiet), IsVerbose = GetIfRight(globals.Verbose), HasColor = hasColor };
-        Output = new Printer(cliEnvironment, GetIfRight(globals.Output), Terminal);
+        (Root, _parseResult, CliEnvironment, _interrupt) = (root, parseResult, cliEnvironment, interrupt);
+        var globals = root.Globals;
+        _cancellation = CancellationTokenSource.CreateLinkedTokenSource(interrupt);
+        Timeout = GetIfValid(globals.Timeout);
+        if (Timeout is { } timeout) _cancellation.CancelAfter(timeout);
+        var hasColor = !GetIfValid(globals.NoColor) && cliEnvironment.Variable("NO_COLOR") is null && cliEnvironment.Variable("TERM") != "dumb";
+        Terminal = new Terminal(cliEnvironment) { IsQuiet = GetIfValid(globals.Quiet), IsVerbose = GetIfValid(globals.Verbose), HasColor = hasColor };
+        Output = new Printer(cliEnvironment, GetIfValid(globals.Output), Terminal);
     }
 
-    internal CliRootCommand Tree { get; }
+    internal CliRootCommand Root { get; }
 
     internal CliEnvironment CliEnvironment { get; }
 
@@ -33,40 +33,40 @@ internal sealed class Invocation : IAsyncDisposable
     internal Terminal Terminal { get; }
 
     /// <summary>Cancelled by Ctrl-C or when <c>--timeout</c> expires.</summary>
-    internal CancellationToken Token => _end.Token;
+    internal CancellationToken Token => _cancellation.Token;
 
     /// <summary>True after Ctrl-C.</summary>
     internal bool IsInterrupted => _interrupt.IsCancellationRequested;
 
     internal TimeSpan? Timeout { get; }
 
-    internal bool IsDryRun => Get(Tree.Globals.DryRun);
+    internal bool IsDryRun => Get(Root.Globals.DryRun);
 
     /// <summary>Set by a command that has already printed its own failure. Other commands throw.</summary>
     internal ExitCode ExitCode { get; set; }
 
     /// <summary>The connection to the cluster selected by flags, environment variables and profile.</summary>
     /// <exception cref="CliException">The connection settings are invalid.</exception>
-    internal Connection Connection => _connection ??= new Connection(this, ConnectionSettings.Of(this));
+    internal Connection Connection => _connection ??= new Connection(this, ConnectionSettings.Resolve(this));
 
-    internal T Get<T>(Option<T> option) => _line.GetValue(option)!; // T carries the nullability
+    internal T Get<T>(Option<T> option) => _parseResult.GetValue(option)!; // T carries the nullability
 
-    internal T Get<T>(Argument<T> argument) => _line.GetValue(argument)!; // T carries the nullability
+    internal T Get<T>(Argument<T> argument) => _parseResult.GetValue(argument)!; // T carries the nullability
 
     /// <summary>True if the option was given on the command line.</summary>
-    internal bool Has(Option option) => _line.GetResult(option) is { Implicit: false };
+    internal bool Has(Option option) => _parseResult.GetResult(option) is { Implicit: false };
 
     /// <summary>Returns a connected client, owned by this invocation.</summary>
     internal Task<RaftLogClient> ConnectAsync() => Connection.ClientAsync();
 
     /// <summary>Creates a usage error for arguments that are valid individually but not in combination.</summary>
-    internal CliException WrongUse(string why) => UsageErrors.Of(_line.CommandResult.Command, why);
+    internal CliException UsageError(string why) => UsageErrors.Create(_parseResult.CommandResult.Command, why);
 
     /// <summary>Adds this invocation's connection flags to the suggested command at the end of the text.</summary>
-    internal string Advise(string text) => SuggestedCommands.LeadTo(SuggestedCommands.FlagsOf(this), text);
+    internal string WithConnectionFlags(string text) => SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), text);
 
     /// <summary>Adds this invocation's connection flags to a failure's advice.</summary>
-    internal CliException Advise(CliException failure) => SuggestedCommands.LeadTo(SuggestedCommands.FlagsOf(this), failure);
+    internal CliException WithConnectionFlags(CliException failure) => SuggestedCommands.InsertFlags(SuggestedCommands.FlagsOf(this), failure);
 
     /// <summary>
     /// Applies the changes and prints each outcome; with <c>--dry-run</c>, only prints the plans. A failed change does not stop the others.
@@ -83,7 +83,7 @@ internal sealed class Invocation : IAsyncDisposable
     /// <summary>Like <see cref="ConfirmAndApplyAsync"/>, but the prompt shows the given address.</summary>
     internal async Task ConfirmAndApplyAtAsync(string? address, string kind, params IReadOnlyList<Change> changes)
     {
-        if (changes.Count > 0 && !IsDryRun && !Get(Tree.Globals.Yes)) await Changes.ConfirmAsync(this, changes, address);
+        if (changes.Count > 0 && !IsDryRun && !Get(Root.Globals.Yes)) await Changes.ConfirmAsync(this, changes, address);
         await ApplyAsync(kind, changes);
     }
 
@@ -91,10 +91,10 @@ internal sealed class Invocation : IAsyncDisposable
     {
         if (_connection is not null) await _connection.DisposeAsync();
         Output.Dispose();
-        _end.Dispose();
+        _cancellation.Dispose();
     }
 
     /// <summary>Returns an option's value, or the default if it failed to parse. This lets usage errors honor the requested output format.</summary>
-    private T? GetIfRight<T>(Option<T> option) =>
-        _line.Errors.Any(error => (error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult)?.Option == option) ? default : _line.GetValue(option);
+    private T? GetIfValid<T>(Option<T> option) =>
+        _parseResult.Errors.Any(error => (error.SymbolResult as OptionResult ?? error.SymbolResult?.Parent as OptionResult)?.Option == option) ? default : _parseResult.GetValue(option);
 }

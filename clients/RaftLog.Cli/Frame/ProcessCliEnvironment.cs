@@ -18,12 +18,12 @@ internal static class ProcessCliEnvironment
             Out = OpenOutput(),
             Error = Console.Error,
             Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(static v => (string)v.Key, static v => (string?)v.Value ?? ""),
-            Folder = Environment.CurrentDirectory,
+            WorkingDirectory = Environment.CurrentDirectory,
             ReadHidden = ReadHidden,
             RunBroker = BrokerProcess.RunAsync,
-            IsInTerminal = !Console.IsInputRedirected,
-            IsOutTerminal = !Console.IsOutputRedirected,
-            IsErrorTerminal = !Console.IsErrorRedirected,
+            IsStdinTerminal = !Console.IsInputRedirected,
+            IsStdoutTerminal = !Console.IsOutputRedirected,
+            IsStderrTerminal = !Console.IsErrorRedirected,
         };
     }
 

@@ -21,21 +21,21 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     /// <summary>True if colors are allowed in terminal output.</summary>
     internal bool HasColor { get; init; }
 
-    private bool IsStyled => HasColor && cliEnvironment.IsErrorTerminal;
+    private bool IsStyled => HasColor && cliEnvironment.IsStderrTerminal;
 
     /// <summary>Prints lines, even with <c>--quiet</c>.</summary>
-    internal void Show(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Of(line) + "\n")));
+    internal void WriteLines(params IEnumerable<string> lines) => Write(string.Concat(lines.Select(static line => SafeText.Escape(line) + "\n")));
 
     /// <summary>Prints lines unless <c>--quiet</c> is given.</summary>
-    internal void Note(params IEnumerable<string> lines)
+    internal void WriteInfo(params IEnumerable<string> lines)
     {
-        if (!IsQuiet) Show(lines);
+        if (!IsQuiet) WriteLines(lines);
     }
 
     /// <summary>Prints lines only with <c>--verbose</c>.</summary>
-    internal void Detail(params IEnumerable<string> lines)
+    internal void WriteVerbose(params IEnumerable<string> lines)
     {
-        if (IsVerbose) Show(lines);
+        if (IsVerbose) WriteLines(lines);
     }
 
     /// <summary>
@@ -48,7 +48,7 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
         lock (_gate)
         {
             _lastProgress = Stopwatch.GetTimestamp();
-            Write(SafeText.Of(line()) + (IsStyled ? "" : "\n"));
+            Write(SafeText.Escape(line()) + (IsStyled ? "" : "\n"));
             _isProgressShown = IsStyled;
         }
     }
@@ -56,23 +56,23 @@ internal sealed class Terminal(CliEnvironment cliEnvironment)
     /// <summary>Clears the <see cref="Progress"/> line.</summary>
     internal void EndProgress() => Write("");
 
-    internal void Fail(CliException failure)
+    internal void WriteError(CliException failure)
     {
         var label = IsStyled ? "\e[1;31merror:\e[0m" : "error:";
-        Write($"{label} {SafeText.Of(failure.Message)}\n  why: {SafeText.Of(failure.Why)}\n  try: {SafeText.Of(failure.Advice)}\n");
+        Write($"{label} {SafeText.Escape(failure.Message)}\n  why: {SafeText.Escape(failure.Reason)}\n  try: {SafeText.Escape(failure.Advice)}\n");
     }
 
-    internal async Task<bool> AgreesAsync(string question, CancellationToken ct)
+    internal async Task<bool> ConfirmAsync(string question, CancellationToken ct)
     {
-        Write($"{SafeText.Of(question)} [y/N] ");
+        Write($"{SafeText.Escape(question)} [y/N] ");
         return (await Task.Run(ReadLine, ct).WaitAsync(ct)).Trim().ToUpperInvariant() is "Y" or "YES";
     }
 
     /// <summary>Prompts for a secret without echo. If stdin is not a terminal, reads its next line instead.</summary>
-    internal async Task<string> AskSecretAsync(string prompt, CancellationToken ct)
+    internal async Task<string> PromptSecretAsync(string prompt, CancellationToken ct)
     {
-        if (!cliEnvironment.IsInTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
-        Write($"{SafeText.Of(prompt)}: ");
+        if (!cliEnvironment.IsStdinTerminal) return await Task.Run(ReadLine, ct).WaitAsync(ct);
+        Write($"{SafeText.Escape(prompt)}: ");
         var secret = await Task.Run(cliEnvironment.ReadHidden, ct).WaitAsync(ct);
         Write("\n");
         return secret;

@@ -4,25 +4,25 @@ namespace RaftLog.Cli;
 
 /// <summary>Writes client or broker logs to stderr.</summary>
 /// <param name="terminal">The destination.</param>
-/// <param name="least">The minimum log level.</param>
+/// <param name="minimumLevel">The minimum log level.</param>
 /// <param name="prefix">The prefix of each line.</param>
-internal sealed class TerminalLog(Terminal terminal, LogLevel least, string prefix = "") : ILoggerFactory, ILogger
+internal sealed class TerminalLog(Terminal terminal, LogLevel minimumLevel, string prefix = "") : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) =>
-        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && least < LogLevel.Warning ? new TerminalLog(terminal, LogLevel.Warning, prefix) : this;
+        categoryName.StartsWith("Microsoft.", StringComparison.Ordinal) && minimumLevel < LogLevel.Warning ? new TerminalLog(terminal, LogLevel.Warning, prefix) : this;
 
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
 
-    public bool IsEnabled(LogLevel logLevel) => logLevel >= least;
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= minimumLevel;
 
     public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (!IsEnabled(logLevel)) return;
         var level = logLevel >= LogLevel.Warning ? $"{logLevel.ToString().ToLowerInvariant()}: " : "";
-        terminal.Show($"{prefix}{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}");
+        terminal.WriteLines($"{prefix}{level}{formatter(state, exception)}{(exception is null ? "" : $" ({exception.Message})")}");
     }
 
     public void Dispose()

@@ -5,16 +5,16 @@ namespace RaftLog.Cli;
 /// <summary>Finds the first usage error in a command line. Surplus arguments are not echoed, because one may be a misplaced password.</summary>
 internal static class UsageErrors
 {
-    internal static CliException Of(Command command, string why) =>
-        new(ExitCode.WrongUse, $"Invalid usage of {CliRootCommand.PathOf(command)}.", why, $"{CliRootCommand.PathOf(command)} --help");
+    internal static CliException Create(Command command, string why) =>
+        new(ExitCode.UsageError, $"Invalid usage of {CliRootCommand.PathOf(command)}.", why, $"{CliRootCommand.PathOf(command)} --help");
 
     /// <summary>Returns the first usage error, or null if there is none.</summary>
-    internal static CliException? In(ParseResult line) => ReasonIn(line) is { } why ? Of(line.CommandResult.Command, why) : null;
+    internal static CliException? Find(ParseResult parseResult) => FindReason(parseResult) is { } why ? Create(parseResult.CommandResult.Command, why) : null;
 
-    private static string? ReasonIn(ParseResult line)
+    private static string? FindReason(ParseResult parseResult)
     {
-        var command = line.CommandResult.Command;
-        if (UnknownOption(line) is { } option)
+        var command = parseResult.CommandResult.Command;
+        if (UnknownOption(parseResult) is { } option)
         {
             var known = HelpText.OptionsOf(command).Select(static o => o.Name);
             return $"Unknown option {option}.{Hint(option, known)}";
@@ -23,13 +23,13 @@ internal static class UsageErrors
         if (command is not Verb)
         {
             List<string> names = [.. command.Subcommands.Where(static c => !c.Hidden).Select(static c => c.Name)];
-            return line.UnmatchedTokens is [var word, ..]
+            return parseResult.UnmatchedTokens is [var word, ..]
                 ? $"Unknown command '{word}'.{Hint(word, names)}"
                 : $"Specify one of these commands: {string.Join(", ", names)}.";
         }
 
-        if (line.UnmatchedTokens.Count > 0) return $"Too many arguments. Usage: {HelpText.UsageOf(command)}";
-        return line.Errors.Count == 0 ? null : line.Errors[0] switch
+        if (parseResult.UnmatchedTokens.Count > 0) return $"Too many arguments. Usage: {HelpText.UsageOf(command)}";
+        return parseResult.Errors.Count == 0 ? null : parseResult.Errors[0] switch
         {
             { SymbolResult: ArgumentResult { Tokens.Count: 0, Parent: CommandResult } missing } => $"{missing.Argument.Name.ToUpperInvariant()} is missing.",
             { SymbolResult: OptionResult { Tokens.Count: 0, Implicit: false } bare } => $"{bare.Option.Name} needs a value.",
@@ -41,12 +41,12 @@ internal static class UsageErrors
     /// Finds an unknown option. The parser treats it as an argument, which could create a topic with that name. Tokens after <c>--</c> are intended
     /// as arguments.
     /// </summary>
-    private static string? UnknownOption(ParseResult line)
+    private static string? UnknownOption(ParseResult parseResult)
     {
         var values = new HashSet<Token>(ReferenceEqualityComparer.Instance);
-        for (var command = line.CommandResult; command is not null; command = command.Parent as CommandResult)
+        for (var command = parseResult.CommandResult; command is not null; command = command.Parent as CommandResult)
             values.UnionWith(command.Children.OfType<OptionResult>().SelectMany(static option => option.Tokens));
-        return line.Tokens
+        return parseResult.Tokens
             .TakeWhile(static token => token.Type != TokenType.DoubleDash)
             .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', var second, ..] } && !char.IsAsciiDigit(second) && !values.Contains(token))
             ?.Value.Split('=')[0];

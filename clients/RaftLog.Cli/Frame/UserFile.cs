@@ -7,15 +7,15 @@ internal static class UserFile
 {
     private const int BytesMax = 4 << 20;
 
-    /// <param name="what">The file's description or option name, for error messages.</param>
+    /// <param name="description">The file's description or option name, for error messages.</param>
     /// <param name="path">The absolute path. It may refer to a pipe.</param>
     /// <exception cref="CliException">The file cannot be read, or is not valid text.</exception>
-    internal static string ReadText(string what, string path)
+    internal static string ReadText(string description, string path)
     {
-        using var file = Open(what, path);
+        using var file = Open(description, path);
         var bytes = GC.AllocateUninitializedArray<byte>(BytesMax + 1);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > BytesMax) throw Unusable(what, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
+        if (length > BytesMax) throw FileError(description, $"{path} is larger than {DisplayFormat.Bytes(BytesMax)}.");
         try
         {
             return TextDecoder.Decode(bytes.AsSpan(0, length));
@@ -23,17 +23,17 @@ internal static class UserFile
         catch (UnreadableTextException e)
         {
             // Omit the exception's message: it quotes a byte that may be part of a secret.
-            throw Unusable(what, $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8.");
+            throw FileError(description, $"{path}:{e.Line}:{e.Column} is not valid UTF-8, or does not match the file's byte order mark. Save the file as UTF-8.");
         }
     }
 
     /// <summary>Reads a password or token and trims surrounding whitespace.</summary>
     /// <inheritdoc cref="ReadText"/>
-    internal static string ReadSecret(string what, string path) =>
-        ReadText(what, path).Trim() is { Length: > 0 } secret ? secret : throw Unusable(what, $"{path} is empty.");
+    internal static string ReadSecret(string description, string path) =>
+        ReadText(description, path).Trim() is { Length: > 0 } secret ? secret : throw FileError(description, $"{path} is empty.");
 
     /// <inheritdoc cref="ReadText"/>
-    internal static FileStream Open(string what, string path)
+    internal static FileStream Open(string description, string path)
     {
         try
         {
@@ -41,9 +41,9 @@ internal static class UserFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unusable(what, e is FileNotFoundException or DirectoryNotFoundException ? $"File not found: {path}." : Directory.Exists(path) ? $"{path} is a directory." : e.Message);
+            throw FileError(description, e is FileNotFoundException or DirectoryNotFoundException ? $"File not found: {path}." : Directory.Exists(path) ? $"{path} is a directory." : e.Message);
         }
     }
 
-    private static CliException Unusable(string what, string why) => new(ExitCode.WrongUse, $"Cannot read the file for {what}.", why, "Check that it is the right file.");
+    private static CliException FileError(string description, string why) => new(ExitCode.UsageError, $"Cannot read the file for {description}.", why, "Check that it is the right file.");
 }

@@ -24,21 +24,21 @@ internal static class Values
 
     /// <summary>Creates a repeatable option. If the option is absent, its value is empty.</summary>
     /// <inheritdoc cref="Of"/>
-    internal static Option<T[]> Many<T>(string name, string valueName, string description, Func<string, T> parse, params string[] aliases) =>
+    internal static Option<T[]> Repeatable<T>(string name, string valueName, string description, Func<string, T> parse, params string[] aliases) =>
         new(name, aliases) { Description = description, HelpName = valueName, CustomParser = result => ReadAll(name, result, parse), DefaultValueFactory = static _ => [] };
 
     /// <summary>An argument with one non-empty name.</summary>
-    internal static Argument<string> Name(string name, string description) => One(name, description, NotEmpty);
+    internal static Argument<string> NameArgument(string name, string description) => SingleArgument(name, description, NotEmpty);
 
     /// <summary>An argument with one value.</summary>
-    internal static Argument<T> One<T>(string name, string description, Func<string, T> parse) =>
+    internal static Argument<T> SingleArgument<T>(string name, string description, Func<string, T> parse) =>
         new(name) { Description = description, Arity = ArgumentArity.ExactlyOne, CustomParser = result => Read(name.ToUpperInvariant(), result, result.Tokens[0], parse) };
 
     /// <summary>An argument with one or more names.</summary>
-    internal static Argument<string[]> Names(string name, string description, bool isOptional = false) => List(name, description, NotEmpty, isOptional);
+    internal static Argument<string[]> NamesArgument(string name, string description, bool isOptional = false) => ListArgument(name, description, NotEmpty, isOptional);
 
     /// <summary>An argument with one or more values.</summary>
-    internal static Argument<T[]> List<T>(string name, string description, Func<string, T> parse, bool isOptional = false) => new(name)
+    internal static Argument<T[]> ListArgument<T>(string name, string description, Func<string, T> parse, bool isOptional = false) => new(name)
     {
         Description = description,
         Arity = isOptional ? ArgumentArity.ZeroOrMore : ArgumentArity.OneOrMore,

@@ -6,26 +6,26 @@ namespace RaftLog.Cli;
 /// <param name="examples">One or more example command lines for the help. The tests run them.</param>
 internal abstract class Verb(string name, string description, params string[] examples) : Command(name, description)
 {
-    private readonly Dictionary<Symbol, NameKind> _names = [];
+    private readonly Dictionary<Symbol, NameKind> _completionKinds = [];
 
     internal IReadOnlyList<string> Examples => examples;
 
     /// <summary>The arguments and options whose values a shell can complete.</summary>
-    internal IReadOnlyDictionary<Symbol, NameKind> Names => _names;
+    internal IReadOnlyDictionary<Symbol, NameKind> CompletionKinds => _completionKinds;
 
     /// <exception cref="CliException">The command failed. Output already printed remains valid.</exception>
     /// <exception cref="RaftLogException">A client call failed. Output already printed remains valid.</exception>
     internal abstract Task RunAsync(Invocation run);
 
-    protected void Add(Argument argument, NameKind names)
+    protected void Add(Argument argument, NameKind kind)
     {
         Add(argument);
-        _names[argument] = names;
+        _completionKinds[argument] = kind;
     }
 
-    protected void Add(Option option, NameKind names)
+    protected void Add(Option option, NameKind kind)
     {
         Add(option);
-        _names[option] = names;
+        _completionKinds[option] = kind;
     }
 }

@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group delete</c></summary>
 internal sealed class GroupDelete : Verb
 {
-    private readonly Argument<string[]> _groups = Values.Names("group", "The groups. Their consumers must be stopped.");
+    private readonly Argument<string[]> _groups = Values.NamesArgument("group", "The groups. Their consumers must be stopped.");
     private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "Delete only the committed offsets for this topic. No member may be subscribed to it.", "-t");
 
     public GroupDelete()
@@ -24,12 +24,12 @@ internal sealed class GroupDelete : Verb
             await admin.DescribeGroupAsync(group, run.Token);
             TopicPartition[] partitions = [.. (await admin.ListGroupOffsetsAsync(group, run.Token)).Keys.Where(partition => topic is null || partition.Topic == topic)];
             if (topic is not null && partitions.Length == 0)
-                throw new CliException(ExitCode.NotFound, "Nothing was deleted.", $"Group {group} has no committed offsets for topic {topic}.", $"raftlog group describe {Phrases.Word(group)}");
+                throw new CliException(ExitCode.NotFound, "Nothing was deleted.", $"Group {group} has no committed offsets for topic {topic}.", $"raftlog group describe {Phrases.ShellArgument(group)}");
             var offsets = DisplayFormat.Count(partitions.Length, "offset");
-            var what = topic is null ? $"group {group} with {offsets}" : $"{offsets} of group {group} in topic {topic}";
+            var summary = topic is null ? $"group {group} with {offsets}" : $"{offsets} of group {group} in topic {topic}";
             var row = new Row { { "group", group }, { "topic", topic }, { "offsets", partitions.Length } };
             changes.Add(new Change(
-                $"delete {what}", $"Deleted {what}.", row, () => topic is null ? admin.DeleteGroupAsync(group, run.Token) : admin.DeleteGroupOffsetsAsync(group, partitions, run.Token)));
+                $"delete {summary}", $"Deleted {summary}.", row, () => topic is null ? admin.DeleteGroupAsync(group, run.Token) : admin.DeleteGroupOffsetsAsync(group, partitions, run.Token)));
         }
 
         await run.ConfirmAndApplyAsync("GroupDelete", changes);

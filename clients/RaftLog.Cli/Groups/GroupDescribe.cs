@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group describe</c></summary>
 internal sealed class GroupDescribe : Verb
 {
-    private readonly Argument<string> _group = Values.Name("group", "The group.");
+    private readonly Argument<string> _group = Values.NameArgument("group", "The group.");
 
     public GroupDescribe()
         : base("describe", "Show a group's members, committed offsets and lag.", "raftlog group describe billing") => Add(_group, NameKind.Group);

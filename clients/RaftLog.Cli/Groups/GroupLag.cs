@@ -5,9 +5,9 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group lag</c></summary>
 internal sealed class GroupLag : Verb
 {
-    private const int GroupsAtOnce = 16;
+    private const int ConcurrentGroupsMax = 16;
 
-    private readonly Argument<string[]> _groups = Values.Names("group", "The groups. Default: all groups that you are authorized to describe.", isOptional: true);
+    private readonly Argument<string[]> _groups = Values.NamesArgument("group", "The groups. Default: all groups that you are authorized to describe.", isOptional: true);
 
     public GroupLag()
         : base("lag", "Show consumer lag per partition.", "raftlog group lag billing", "raftlog group lag -o wide") =>
@@ -18,13 +18,13 @@ internal sealed class GroupLag : Verb
         var client = await run.ConnectAsync();
         var named = run.Get(_groups) ?? [];
         List<string> groups = named.Length > 0 ? [.. named.Distinct()] : await client.Admin.ListGroupsAsync(run.Token).Select(static group => group.GroupId).ToListAsync(run.Token);
-        var survey = new GroupLagReader(run, client);
+        var lagReader = new GroupLagReader(run, client);
         var found = new ConcurrentDictionary<string, List<PartitionLag>>(StringComparer.Ordinal);
-        await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = GroupsAtOnce, CancellationToken = run.Token }, async (group, _) =>
+        await Parallel.ForEachAsync(groups, new ParallelOptions { MaxDegreeOfParallelism = ConcurrentGroupsMax, CancellationToken = run.Token }, async (group, _) =>
         {
             try
             {
-                found[group] = await survey.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
+                found[group] = await lagReader.ReadAsync(await client.Admin.DescribeGroupAsync(group, run.Token));
             }
             catch (RaftLogException e) when (e.ErrorCode == ErrorCode.GroupIdNotFound && named.Length == 0)
             {

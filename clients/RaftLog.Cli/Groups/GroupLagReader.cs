@@ -26,7 +26,7 @@ internal sealed class GroupLagReader(Invocation run, RaftLogClient client)
     }
 
     private async Task<Dictionary<int, long>?> ReadEndsAsync(string name) =>
-        await BestEffortQuery.AskAsync(run, $"the partitions of topic {name}", ct => client.Admin.DescribeTopicAsync(name, ct)) is { } topic
+        await BestEffortQuery.RunAsync(run, $"the partitions of topic {name}", ct => client.Admin.DescribeTopicAsync(name, ct)) is { } topic
             ? await TopicOffsets.FindAsync(run, client, topic, Position.End)
             : null;
 }

@@ -5,8 +5,8 @@ namespace RaftLog.Cli.Groups;
 /// <summary><c>raftlog group remove-member</c></summary>
 internal sealed class GroupRemoveMember : Verb
 {
-    private readonly Argument<string> _group = Values.Name("group", "The group.");
-    private readonly Argument<string[]> _members = Values.Names("member", "Member ids or instance ids, as group describe shows them.");
+    private readonly Argument<string> _group = Values.NameArgument("group", "The group.");
+    private readonly Argument<string[]> _members = Values.NamesArgument("member", "Member ids or instance ids, as group describe shows them.");
 
     public GroupRemoveMember()
         : base(
@@ -25,7 +25,7 @@ internal sealed class GroupRemoveMember : Verb
         await run.ConfirmAndApplyAsync("GroupMemberRemove", [.. run.Get(_members).Select(Find).DistinctBy(static member => member.MemberId).Select(Plan)]);
 
         GroupMember Find(string name) => group.Members.FirstOrDefault(member => member.MemberId == name || member.InstanceId == name) ?? throw new CliException(
-            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, but none with that id.", $"raftlog group describe {Phrases.Word(group.GroupId)}");
+            ExitCode.NotFound, $"Group {group.GroupId} has no member {name}.", $"It has {DisplayFormat.Count(group.Members.Count, "member")}, but none with that id.", $"raftlog group describe {Phrases.ShellArgument(group.GroupId)}");
 
         Change Plan(GroupMember member) => new(
             $"remove member {member.InstanceId ?? member.MemberId} at {member.Host}, which has {DisplayFormat.Count(member.Partitions.Count, "partition")}, from group {group.GroupId}",

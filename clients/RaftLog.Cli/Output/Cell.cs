@@ -21,7 +21,7 @@ internal readonly struct Cell
     internal string Text => _text ?? Value switch
     {
         null or "" or Cell[] { Length: 0 } => "-",
-        bool claim => claim ? "yes" : "no",
+        bool flag => flag ? "yes" : "no",
         double number => number.ToString("0.##", CultureInfo.InvariantCulture),
         Cell[] cells => string.Join(',', cells.Select(static cell => cell.Text)),
         Row row => string.Join(' ', row.Select(static part => $"{part.Name}={part.Value.Text}")),
@@ -62,5 +62,5 @@ internal readonly struct Cell
     internal static Cell Table(IEnumerable<Row> rows) => new(rows.ToArray());
 
     /// <summary>Returns the same value with different human-readable text.</summary>
-    internal Cell Reading(string text) => new(Value, text) { Unit = Unit };
+    internal Cell WithText(string text) => new(Value, text) { Unit = Unit };
 }

@@ -40,7 +40,7 @@ internal sealed class JsonResult : IDocument, IDisposable
     {
         if (!_isLines && !_isList) _json.WritePropertyName("item");
         Write(item);
-        Pass(endsLine: _isLines);
+        FlushBuffer(endsLine: _isLines);
     }
 
     public void End(Row? error)
@@ -59,12 +59,12 @@ internal sealed class JsonResult : IDocument, IDisposable
         }
 
         _json.WriteEndObject();
-        Pass(endsLine: true);
+        FlushBuffer(endsLine: true);
     }
 
     public void Dispose() => _json.Dispose();
 
-    private void Pass(bool endsLine)
+    private void FlushBuffer(bool endsLine)
     {
         _json.Flush();
         var json = _buffer.WrittenSpan;
@@ -88,8 +88,8 @@ internal sealed class JsonResult : IDocument, IDisposable
             case double number:
                 _json.WriteNumberValue(number);
                 break;
-            case bool claim:
-                _json.WriteBooleanValue(claim);
+            case bool flag:
+                _json.WriteBooleanValue(flag);
                 break;
             case Row row:
                 _json.WriteStartObject();

@@ -20,12 +20,12 @@ internal sealed class Printer : IDisposable
     private readonly bool _isWide;
     private readonly bool _isStyled;
     private bool _hasBegun;
-    private bool _hasLostReader;
+    private bool _isPipeBroken;
 
     internal Printer(CliEnvironment cliEnvironment, OutputFormat format, Terminal terminal)
     {
         _output = new BufferedStream(cliEnvironment.Out, BufferBytes);
-        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && cliEnvironment.IsOutTerminal);
+        (_terminal, _isWide, _isStyled) = (terminal, format == OutputFormat.Wide, terminal.HasColor && cliEnvironment.IsStdoutTerminal);
         _document = format switch
         {
             OutputFormat.Json or OutputFormat.Jsonl => new JsonResult(_output, isLines: format == OutputFormat.Jsonl),
@@ -35,7 +35,7 @@ internal sealed class Printer : IDisposable
     }
 
     /// <summary>True for tables, false for JSON and YAML.</summary>
-    internal bool IsForPeople => _document is null;
+    internal bool IsHumanReadable => _document is null;
 
     internal bool IsWide => _isWide;
 
@@ -48,35 +48,35 @@ internal sealed class Printer : IDisposable
     /// <param name="kind">Identifies the result type for scripts, such as <c>TopicList</c>.</param>
     /// <param name="rows">The items.</param>
     /// <param name="whenEmpty">The note printed to stderr instead of an empty table.</param>
-    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) => WhileRead(() =>
+    internal void List(string kind, IEnumerable<Row> rows, string whenEmpty) => IgnoreBrokenPipe(() =>
     {
         List<Row> all = [.. rows];
         Begin(kind, isList: true);
         if (_document is not null) all.ForEach(_document.Add);
-        else if (all.Count == 0) _terminal.Note(whenEmpty);
-        else if (_terminal.IsQuiet) Lines(all.Select(static row => SafeText.Of(row.First().Value.Text)));
-        else Lines(Table.Of(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
+        else if (all.Count == 0) _terminal.WriteInfo(whenEmpty);
+        else if (_terminal.IsQuiet) WriteLines(all.Select(static row => SafeText.Escape(row.First().Value.Text)));
+        else WriteLines(Table.Format(all, _isWide).Select((line, i) => i == 0 && _isStyled ? $"\e[1m{line}\e[0m" : line));
     });
 
     /// <summary>Prints one item with its nested tables.</summary>
-    internal void Item(string kind, Row item) => WhileRead(() =>
+    internal void Item(string kind, Row item) => IgnoreBrokenPipe(() =>
     {
         Begin(kind, isList: false);
         if (_document is not null) _document.Add(item);
-        else Lines(Table.Of(item, _isWide));
+        else WriteLines(Table.Format(item, _isWide));
     });
 
     /// <summary>Prints one item, or the given lines in human-readable output. Flushes immediately, since the command may keep running.</summary>
-    internal void Sentence(string kind, Row item, params IEnumerable<string> lines) => WhileRead(() =>
+    internal void ItemWithMessage(string kind, Row item, params IEnumerable<string> lines) => IgnoreBrokenPipe(() =>
     {
         Begin(kind, isList: false);
         if (_document is not null) _document.Add(item);
-        else Lines(lines.Select(SafeText.Of));
+        else WriteLines(lines.Select(SafeText.Escape));
         Flush();
     });
 
-    /// <summary>Begins a list whose items are streamed with <see cref="Tell"/> or <see cref="Add"/>.</summary>
-    internal void Begin(string kind) => WhileRead(() => Begin(kind, isList: true));
+    /// <summary>Begins a list whose items are streamed with <see cref="AddWithMessage"/> or <see cref="Add"/>.</summary>
+    internal void Begin(string kind) => IgnoreBrokenPipe(() => Begin(kind, isList: true));
 
     /// <summary>Adds an item to machine-readable output only.</summary>
     internal void Add(Row item) => _document?.Add(item);
@@ -84,10 +84,10 @@ internal sealed class Printer : IDisposable
     /// <summary>
     /// Adds an item. Human-readable output shows the sentence and the item's nested tables, unless the sentence is null or <c>--quiet</c> is given.
     /// </summary>
-    internal void Tell(Row item, string? sentence) => WhileRead(() =>
+    internal void AddWithMessage(Row item, string? message) => IgnoreBrokenPipe(() =>
     {
         Add(item);
-        if (IsForPeople && sentence is not null && !_terminal.IsQuiet) Lines(Table.Below(item, _isWide).Prepend(SafeText.Of(sentence)));
+        if (IsHumanReadable && message is not null && !_terminal.IsQuiet) WriteLines(Table.FormatNested(item, _isWide).Prepend(SafeText.Escape(message)));
         Flush();
     });
 
@@ -99,7 +99,7 @@ internal sealed class Printer : IDisposable
     }
 
     /// <summary>Completes the document. Called by <c>CliProgram</c>.</summary>
-    internal void End(CliException? failure) => WhileRead(() =>
+    internal void End(CliException? failure) => IgnoreBrokenPipe(() =>
     {
         if (!_hasBegun && failure is not null) Begin("Error", isList: false);
         if (_hasBegun) _document?.End(failure?.ToRow());
@@ -109,15 +109,15 @@ internal sealed class Printer : IDisposable
     /// <summary>Neither closes nor flushes stdout, since writing to it may have caused the failure.</summary>
     public void Dispose() => (_document as IDisposable)?.Dispose();
 
-    private void WhileRead(Action print)
+    private void IgnoreBrokenPipe(Action print)
     {
         try
         {
-            if (!_hasLostReader) print();
+            if (!_isPipeBroken) print();
         }
         catch (IOException e) when (IsBrokenPipe(e))
         {
-            _hasLostReader = true;
+            _isPipeBroken = true;
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class Printer : IDisposable
         _document?.Begin(kind, isList);
     }
 
-    private void Lines(IEnumerable<string> lines)
+    private void WriteLines(IEnumerable<string> lines)
     {
         _terminal.EndProgress();
         foreach (var line in lines) _output.Write(Encoding.UTF8.GetBytes(line + "\n"));

@@ -12,12 +12,12 @@ internal sealed class Row : IEnumerable<Row.Field>
 
     /// <param name="name">The field name in camel case, with the unit last: <c>sizeBytes</c>. The column heading is derived from it.</param>
     /// <param name="value">The value.</param>
-    /// <param name="shown">The field's visibility in tables.</param>
-    public void Add(string name, Cell value, ColumnVisibility shown = ColumnVisibility.Always) => _fields.Add(new Field(name, value, shown));
+    /// <param name="visibility">The field's visibility in tables.</param>
+    public void Add(string name, Cell value, ColumnVisibility visibility = ColumnVisibility.Always) => _fields.Add(new Field(name, value, visibility));
 
     public IEnumerator<Field> GetEnumerator() => _fields.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    internal readonly record struct Field(string Name, Cell Value, ColumnVisibility Shown);
+    internal readonly record struct Field(string Name, Cell Value, ColumnVisibility Visibility);
 }

@@ -9,18 +9,18 @@ namespace RaftLog.Cli;
 internal static class SafeText
 {
     /// <summary>Escapes the text, including line breaks.</summary>
-    internal static string Of(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Of(Encoding.UTF8.GetBytes(text), keepsLayout: false) : text;
+    internal static string Escape(string text) => text.AsSpan().ContainsAnyExceptInRange(' ', '~') ? Escape(Encoding.UTF8.GetBytes(text), keepsLayout: false) : text;
 
     /// <param name="bytes">UTF-8 text. Invalid bytes become hex escapes such as <c>\xFF</c>.</param>
     /// <param name="keepsLayout">True to leave line feeds and tabs as they are.</param>
-    internal static string Of(ReadOnlySpan<byte> bytes, bool keepsLayout)
+    internal static string Escape(ReadOnlySpan<byte> bytes, bool keepsLayout)
     {
         var text = new StringBuilder(bytes.Length);
         while (!bytes.IsEmpty)
         {
             if (Rune.DecodeFromUtf8(bytes, out var rune, out var length) != OperationStatus.Done)
             {
-                foreach (var stray in bytes[..length]) text.Append(CultureInfo.InvariantCulture, $"\\x{stray:X2}");
+                foreach (var invalidByte in bytes[..length]) text.Append(CultureInfo.InvariantCulture, $"\\x{invalidByte:X2}");
             }
             else if (!UserText.IsUnsafe(rune.Value) || (keepsLayout && rune.Value is '\n' or '\t'))
             {

@@ -8,11 +8,11 @@ internal static class Table
     private const string Gap = "  ";
 
     /// <summary>Returns the headings, then one line per row. Numbers are right-aligned.</summary>
-    internal static IEnumerable<string> Of(IReadOnlyList<Row> rows, bool isWide)
+    internal static IEnumerable<string> Format(IReadOnlyList<Row> rows, bool isWide)
     {
         if (rows.Count == 0) return [];
         var fields = rows.Select(row => FieldsOf(row, isWide).ToArray()).ToList();
-        List<string[]> lines = [[.. fields[0].Select(HeadingOf)], .. fields.Select(static row => row.Select(static f => SafeText.Of(f.Value.Text)).ToArray())];
+        List<string[]> lines = [[.. fields[0].Select(HeadingOf)], .. fields.Select(static row => row.Select(static f => SafeText.Escape(f.Value.Text)).ToArray())];
         var columns = Enumerable.Range(0, lines[0].Length)
             .Select(i => (Width: lines.Max(line => SafeText.WidthOf(line[i])), IsNumber: i > 0 && fields.Exists(row => row[i].Value.Value is long or double)))
             .ToArray();
@@ -20,18 +20,18 @@ internal static class Table
     }
 
     /// <summary>Formats one item: one line per field, then its nested tables.</summary>
-    internal static IEnumerable<string> Of(Row item, bool isWide)
+    internal static IEnumerable<string> Format(Row item, bool isWide)
     {
         var fields = FieldsOf(item, isWide).Where(static f => f.Value.Value is not Row[]).ToList();
         var width = fields.Select(static f => HeadingOf(f).Length).DefaultIfEmpty().Max();
-        return fields.Select(f => HeadingOf(f).PadRight(width) + Gap + SafeText.Of(f.Value.Text)).Concat(Below(item, isWide));
+        return fields.Select(f => HeadingOf(f).PadRight(width) + Gap + SafeText.Escape(f.Value.Text)).Concat(FormatNested(item, isWide));
     }
 
     /// <summary>Formats an item's nested tables, each after an empty line.</summary>
-    internal static IEnumerable<string> Below(Row item, bool isWide) =>
-        FieldsOf(item, isWide).SelectMany(f => f.Value.Value is Row[] { Length: > 0 } rows ? Of(rows, isWide).Prepend("") : []);
+    internal static IEnumerable<string> FormatNested(Row item, bool isWide) =>
+        FieldsOf(item, isWide).SelectMany(f => f.Value.Value is Row[] { Length: > 0 } rows ? Format(rows, isWide).Prepend("") : []);
 
-    private static IEnumerable<Row.Field> FieldsOf(Row row, bool isWide) => row.Where(f => f.Shown == ColumnVisibility.Always || (isWide && f.Shown == ColumnVisibility.Wide));
+    private static IEnumerable<Row.Field> FieldsOf(Row row, bool isWide) => row.Where(f => f.Visibility == ColumnVisibility.Always || (isWide && f.Visibility == ColumnVisibility.Wide));
 
     private static string HeadingOf(Row.Field field)
     {
@@ -41,7 +41,7 @@ internal static class Table
 
     private static string Pad(string text, int width, bool isNumber)
     {
-        var room = new string(' ', width - SafeText.WidthOf(text));
-        return isNumber ? room + text : text + room;
+        var padding = new string(' ', width - SafeText.WidthOf(text));
+        return isNumber ? padding + text : text + padding;
     }
 }

@@ -64,7 +64,7 @@ internal sealed partial class YamlResult(Stream output) : IDocument
                 emitter.Emit(new SequenceEnd());
                 break;
             case string text:
-                var style = Word().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted;
+                var style = PlainScalar().IsMatch(text) ? ScalarStyle.Plain : ScalarStyle.DoubleQuoted;
                 emitter.Emit(new Scalar(AnchorName.Empty, TagName.Empty, text, style, isPlainImplicit: true, isQuotedImplicit: true));
                 break;
             default:
@@ -75,5 +75,5 @@ internal sealed partial class YamlResult(Stream output) : IDocument
 
     /// <summary>Matches text that every YAML version parses as a string without quotes.</summary>
     [GeneratedRegex(@"^(?!(y|n|yes|no|on|off|true|false|null)\z)[a-z][a-z0-9_./-]*\z", RegexOptions.IgnoreCase)]
-    private static partial Regex Word();
+    private static partial Regex PlainScalar();
 }

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Profiles;
 /// <summary><c>raftlog profile add</c></summary>
 internal sealed class ProfileAdd : Verb
 {
-    private readonly Argument<string> _name = Values.Name("name", "The profile name.");
+    private readonly Argument<string> _name = Values.NameArgument("name", "The profile name.");
     private readonly Option<bool> _use = new("--use") { Description = "Also make it the current profile." };
     private readonly Option<bool> _replace = new("--replace") { Description = "Overwrite an existing profile with this name." };
 
@@ -21,8 +21,8 @@ internal sealed class ProfileAdd : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var (name, settings, file) = (run.Get(_name), ConnectionSettings.OfFlags(run), ProfileFile.Read(run));
-        if (settings[run.Tree.Connection.BootstrapServers] is null) throw run.WrongUse("--bootstrap-servers is missing.");
+        var (name, settings, file) = (run.Get(_name), ConnectionSettings.FromFlags(run), ProfileFile.Read(run));
+        if (settings[run.Root.Connection.BootstrapServers] is null) throw run.UsageError("--bootstrap-servers is missing.");
         if (file.Profiles.ContainsKey(name) && !run.Get(_replace))
             throw new CliException(ExitCode.Conflict, $"Profile {name} cannot be added.", "A profile with this name already exists.", "Choose another name, or add --replace.");
         file.Profiles[name] = settings.All.ToDictionary(static set => set.Key.Key, static set => set.Value.Value);

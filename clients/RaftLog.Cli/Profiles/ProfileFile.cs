@@ -36,15 +36,15 @@ internal sealed class ProfileFile
         }
         catch (YamlException e)
         {
-            throw file.Wrong(e.Start, e.Message);
+            throw file.ParseError(e.Start, e.Message);
         }
         catch (InvalidOperationException)
         {
             // The YAML scanner throws this for an unclosed bracket.
-            throw file.Wrong(Mark.Empty, "invalid YAML");
+            throw file.ParseError(Mark.Empty, "invalid YAML");
         }
 
-        foreach (var document in yaml.Documents) file.Take(document.RootNode, [.. run.Tree.Connection.All.Select(static setting => setting.Key)]);
+        foreach (var document in yaml.Documents) file.LoadDocument(document.RootNode, [.. run.Root.Connection.All.Select(static setting => setting.Key)]);
         return file;
     }
 
@@ -63,16 +63,16 @@ internal sealed class ProfileFile
         root.Add("profiles", new YamlMappingNode(Profiles.Select(static profile => Pair(profile.Key, new YamlMappingNode(profile.Value.Select(static s => Pair(s.Key, s.Value)))))));
         Directory.CreateDirectory(Folder);
         var target = File.Exists(Location) ? File.ResolveLinkTarget(Location, returnFinalTarget: true)?.FullName ?? Location : Location;
-        var draft = $"{target}.{Environment.ProcessId}.tmp";
+        var temporaryPath = $"{target}.{Environment.ProcessId}.tmp";
         await using var text = new StringWriter();
         new YamlStream(new YamlDocument(root)).Save(text, assignAnchors: false);
-        await File.WriteAllTextAsync(draft, text.ToString());
-        File.Move(draft, target, overwrite: true);
+        await File.WriteAllTextAsync(temporaryPath, text.ToString());
+        File.Move(temporaryPath, target, overwrite: true);
 
         static KeyValuePair<YamlNode, YamlNode> Pair(YamlNode key, YamlNode value) => new(key, value);
     }
 
-    private void Take(YamlNode root, string[] keys)
+    private void LoadDocument(YamlNode root, string[] keys)
     {
         foreach (var (name, node) in EntriesOf(root, ["current", "profiles"]))
         {
@@ -90,16 +90,16 @@ internal sealed class ProfileFile
     private IEnumerable<(string Name, YamlNode Value)> EntriesOf(YamlNode node, string[]? known)
     {
         if (node is YamlScalarNode { Value: null or "" }) yield break;
-        foreach (var (key, value) in (node as YamlMappingNode ?? throw Wrong(node.Start, "expected a mapping")).Children)
+        foreach (var (key, value) in (node as YamlMappingNode ?? throw ParseError(node.Start, "expected a mapping")).Children)
         {
             var name = TextOf(key);
-            if (known?.Contains(name) == false) throw Wrong(key.Start, $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}");
+            if (known?.Contains(name) == false) throw ParseError(key.Start, $"unknown key '{name}'{(Spelling.Closest(name, known) is { } near ? $"; did you mean '{near}'?" : "")}");
             yield return (name, value);
         }
     }
 
-    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw Wrong(node.Start, "expected a single value")).Value ?? "";
+    private string TextOf(YamlNode node) => (node as YamlScalarNode ?? throw ParseError(node.Start, "expected a single value")).Value ?? "";
 
-    private CliException Wrong(Mark place, string problem) =>
-        new(ExitCode.WrongUse, "The profiles cannot be read.", $"{Location}:{place.Line}:{place.Column}: {problem}", "Correct the file, or delete it.");
+    private CliException ParseError(Mark position, string problem) =>
+        new(ExitCode.UsageError, "The profiles cannot be read.", $"{Location}:{position.Line}:{position.Column}: {problem}", "Correct the file, or delete it.");
 }

@@ -8,7 +8,7 @@ internal sealed class ProfileList : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var (file, options) = (ProfileFile.Read(run), run.Tree.Connection);
+        var (file, options) = (ProfileFile.Read(run), run.Root.Connection);
         var rows = file.Profiles.Select(profile => new Row
         {
             { "name", profile.Key },

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Profiles;
 /// <summary><c>raftlog profile remove</c></summary>
 internal sealed class ProfileRemove : Verb
 {
-    private readonly Argument<string> _name = Values.Name("name", "The profile.");
+    private readonly Argument<string> _name = Values.NameArgument("name", "The profile.");
 
     public ProfileRemove()
         : base("remove", "Remove a profile. Its certificate and secret files are not deleted.", "raftlog profile remove staging") => Add(_name, NameKind.Profile);

@@ -10,8 +10,8 @@ internal sealed class ProfileShow : Verb
 
     internal override Task RunAsync(Invocation run)
     {
-        var settings = run.Get(_name) is { } name ? ConnectionSettings.OfProfile(run, name) : ConnectionSettings.Of(run);
-        var options = run.Tree.Connection;
+        var settings = run.Get(_name) is { } name ? ConnectionSettings.FromProfile(run, name) : ConnectionSettings.Resolve(run);
+        var options = run.Root.Connection;
         var all = new Dictionary<Setting, (string Value, string Source)>(settings.All);
         all.TryAdd(options.BootstrapServers, (settings.BootstrapServers, "default"));
         all.TryAdd(options.AdminUrl, (settings.AdminUrl.ToString().TrimEnd('/'), "default"));

@@ -16,11 +16,11 @@ internal sealed class ProfileUse : Verb
     internal override Task RunAsync(Invocation run)
     {
         var (name, file) = (run.Get(_name), ProfileFile.Read(run));
-        if (name is null != run.Get(_none)) throw run.WrongUse("Specify either NAME or --none.");
+        if (name is null != run.Get(_none)) throw run.UsageError("Specify either NAME or --none.");
         if (name is not null) file.Find(name);
         file.Current = name;
-        foreach (var variable in new[] { ProfileFile.Variable, run.Tree.Connection.BootstrapServers.Variable }.Where(variable => run.CliEnvironment.Variable(variable) is not null))
-            run.Terminal.Note($"{variable} is set in this shell and overrides the current profile.");
+        foreach (var variable in new[] { ProfileFile.Variable, run.Root.Connection.BootstrapServers.Variable }.Where(variable => run.CliEnvironment.Variable(variable) is not null))
+            run.Terminal.WriteInfo($"{variable} is set in this shell and overrides the current profile.");
         var what = name is null ? "no profile" : $"profile {name}";
         return run.ApplyAsync("ProfileUse", new Change($"use {what}", $"Commands use {what} from now on.", new Row { { "name", name } }, file.SaveAsync));
     }

@@ -3,20 +3,20 @@ namespace RaftLog.Cli.Quotas;
 /// <summary><c>raftlog quota unset</c></summary>
 internal sealed class QuotaUnset : Verb
 {
-    private readonly Argument<string[]> _names = Values.List("quota", "The quotas to remove. Default: all quotas of the entity.", QuotaCommandOptions.ParseName, isOptional: true);
-    private readonly QuotaCommandOptions _words = new();
+    private readonly Argument<string[]> _names = Values.ListArgument("quota", "The quotas to remove. Default: all quotas of the entity.", QuotaCommandOptions.ParseName, isOptional: true);
+    private readonly QuotaCommandOptions _entityOptions = new();
 
     public QuotaUnset()
         : base("unset", "Remove quotas. Default quotas then apply.", "raftlog quota unset --user alice producer_byte_rate", "raftlog quota unset --user alice")
     {
         Add(_names);
-        foreach (var option in _words.All) Add(option);
+        foreach (var option in _entityOptions.All) Add(option);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var names = run.Get(_names);
-        var entity = _words.EntityOf(run, names);
+        var entity = _entityOptions.EntityOf(run, names);
         var admin = (await run.ConnectAsync()).Admin;
         var listing = await admin.ListQuotasAsync(run.Token).FirstOrDefaultAsync(listing => listing.Entity == entity, run.Token);
         var quotas = listing?.Quotas.Where(quota => names.Length == 0 || names.Contains(quota.Key)).ToList() ?? [];

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Topics;
 internal static class Partitions
 {
     internal static Option<int[]> Option(string description) =>
-        Values.Many("--partition", "N", $"{description} Can be repeated.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue), "-p");
+        Values.Repeatable("--partition", "N", $"{description} Can be repeated.", static text => (int)Values.ParseNumber(text, 0, int.MaxValue), "-p");
 
     /// <exception cref="CliException">The topic has no such partition.</exception>
     internal static void Check(string topic, int partition, int count)

@@ -47,7 +47,7 @@ internal sealed class PositionSpec
         DateTimeOffset.TryParseExact(text.EndsWith('Z') ? text[..^1] + "+00:00" : text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out time);
 
     /// <summary>Resolves the offset in each partition, clamped to the partition's start and end offsets.</summary>
-    internal async Task<IReadOnlyDictionary<int, long>> FindAsync(AdminClient admin, string topic, CancellationToken ct)
+    internal async Task<IReadOnlyDictionary<int, long>> ResolveOffsetsAsync(AdminClient admin, string topic, CancellationToken ct)
     {
         if (_offsetOf is null) return await admin.ListOffsetsAsync(topic, Position!, ct); // set when _offsetOf is null
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, ct);
@@ -55,18 +55,18 @@ internal sealed class PositionSpec
         return ends.ToDictionary(static end => end.Key, end => Math.Min(end.Value, Math.Max(starts.GetValueOrDefault(end.Key), _offsetOf(end.Value))));
     }
 
-    /// <summary>Like <see cref="FindAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An empty array means all.</summary>
+    /// <summary>Like <see cref="ResolveOffsetsAsync(AdminClient, string, CancellationToken)"/>, for the given partitions. An empty array means all.</summary>
     /// <exception cref="CliException">The topic has no such partition.</exception>
-    internal async Task<SortedDictionary<int, long>> FindAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct)
+    internal async Task<SortedDictionary<int, long>> ResolveOffsetsAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct)
     {
-        var all = await FindAsync(admin, topic, ct);
+        var all = await ResolveOffsetsAsync(admin, topic, ct);
         foreach (var partition in partitions) Partitions.Check(topic, partition, all.Count);
         return new SortedDictionary<int, long>(all.Where(p => partitions.Length == 0 || partitions.Contains(p.Key)).ToDictionary());
     }
 
     /// <summary>Converts to a reader position for the given partitions. An empty array means all.</summary>
     internal async Task<Position> ToPositionAsync(AdminClient admin, string topic, int[] partitions, CancellationToken ct) =>
-        partitions.Length == 0 && Position is not null ? Position : Position.AtOffsets(await FindAsync(admin, topic, partitions, ct));
+        partitions.Length == 0 && Position is not null ? Position : Position.AtOffsets(await ResolveOffsetsAsync(admin, topic, partitions, ct));
 
     private static bool TryParseCount(string digits, out long count) => long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out count);
 }

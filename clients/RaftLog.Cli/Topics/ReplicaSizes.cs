@@ -11,9 +11,9 @@ internal sealed class ReplicaSizes
     internal static async Task<ReplicaSizes> ReadAsync(Invocation run, AdminClient admin, IEnumerable<TopicDescription> topics)
     {
         var leaders = topics.SelectMany(static topic => topic.Partitions).Select(static partition => partition.Leader).Where(static leader => leader >= 0).Distinct();
-        var answers = await Task.WhenAll(leaders.Select(broker => BestEffortQuery.AskAsync(run, $"the replica sizes from broker {broker}", ct => admin.DescribeLogDirsAsync(broker, ct))));
+        var responses = await Task.WhenAll(leaders.Select(broker => BestEffortQuery.RunAsync(run, $"the replica sizes from broker {broker}", ct => admin.DescribeLogDirsAsync(broker, ct))));
         var sizes = new ReplicaSizes();
-        foreach (var (partition, replica) in answers.SelectMany(static folders => folders ?? []).SelectMany(static folder => folder.Replicas))
+        foreach (var (partition, replica) in responses.SelectMany(static logDirs => logDirs ?? []).SelectMany(static logDir => logDir.Replicas))
             sizes._largest[partition] = Math.Max(replica.Bytes, sizes._largest.GetValueOrDefault(partition));
         return sizes;
     }

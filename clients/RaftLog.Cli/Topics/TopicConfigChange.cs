@@ -4,9 +4,9 @@ namespace RaftLog.Cli.Topics;
 internal abstract class TopicConfigChange : Verb
 {
     /// <summary>The configs that can cause records to be deleted.</summary>
-    private static readonly string[] Deleting = ["retention.ms", "retention.bytes", "cleanup.policy"];
+    private static readonly string[] DestructiveConfigs = ["retention.ms", "retention.bytes", "cleanup.policy"];
 
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
 
     protected TopicConfigChange(string name, string description, string example)
         : base(name, description, example) => Add(_topic, NameKind.Topic);
@@ -22,11 +22,11 @@ internal abstract class TopicConfigChange : Verb
         {
             { "name", change.Key },
             { "before", configs.GetValueOrDefault(change.Key).Value },
-            { "after", ((Cell)change.Value).Reading(change.Value ?? "(cluster default)") },
+            { "after", ((Cell)change.Value).WithText(change.Value ?? "(cluster default)") },
         });
         var what = $"{DisplayFormat.Count(changes.Count, "config")} of topic {topic}";
         var row = new Row { { "name", topic }, { "configs", Cell.Table(rows) } };
-        var mayDelete = Deleting.Any(changes.ContainsKey);
+        var mayDelete = DestructiveConfigs.Any(changes.ContainsKey);
         var plan = mayDelete ? $"change {what}, which may delete records permanently" : $"change {what}";
         var all = new Change(plan, $"Changed {what}.", row, () => admin.AlterTopicConfigAsync(topic, changes, run.Token));
         await (mayDelete ? run.ConfirmAndApplyAsync("TopicConfigChange", all) : run.ApplyAsync("TopicConfigChange", all));

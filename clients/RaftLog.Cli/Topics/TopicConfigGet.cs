@@ -9,8 +9,8 @@ internal sealed class TopicConfigGet : Verb
     /// <summary>Larger values are shown without a unit: Kafka uses the maximum long for "never".</summary>
     private const long MillisecondsMax = 100L * 365 * 86_400_000;
 
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
-    private readonly Argument<string[]> _names = Values.Names("name", "The config names. Default: the configs that this topic overrides.", isOptional: true);
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
+    private readonly Argument<string[]> _names = Values.NamesArgument("name", "The config names. Default: the configs that this topic overrides.", isOptional: true);
     private readonly Option<bool> _all = new("--all") { Description = "Include configs inherited from the cluster defaults." };
 
     public TopicConfigGet()
@@ -52,10 +52,10 @@ internal sealed class TopicConfigGet : Verb
     private static Cell CellOf(string name, ConfigValue config)
     {
         Cell cell = config.Value;
-        if (config.IsSensitive) return cell.Reading("(hidden)");
+        if (config.IsSensitive) return cell.WithText("(hidden)");
         if (!long.TryParse(config.Value, CultureInfo.InvariantCulture, out var number) || number < 1024 || number > MillisecondsMax) return cell;
-        return name.EndsWith(".ms", StringComparison.Ordinal) ? cell.Reading($"{number} ({DisplayFormat.Duration(TimeSpan.FromMilliseconds(number))})")
-            : name.EndsWith(".bytes", StringComparison.Ordinal) ? cell.Reading($"{number} ({DisplayFormat.Bytes(number)})")
+        return name.EndsWith(".ms", StringComparison.Ordinal) ? cell.WithText($"{number} ({DisplayFormat.Duration(TimeSpan.FromMilliseconds(number))})")
+            : name.EndsWith(".bytes", StringComparison.Ordinal) ? cell.WithText($"{number} ({DisplayFormat.Bytes(number)})")
             : cell;
     }
 }

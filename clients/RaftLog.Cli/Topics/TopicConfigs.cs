@@ -14,14 +14,14 @@ internal static class TopicConfigs
     }
 
     /// <exception cref="CliException">A config is given twice.</exception>
-    internal static Dictionary<string, string> Once(Invocation run, IEnumerable<KeyValuePair<string, string>> configs)
+    internal static Dictionary<string, string> RequireUnique(Invocation run, IEnumerable<KeyValuePair<string, string>> configs)
     {
-        var once = new Dictionary<string, string>(StringComparer.Ordinal);
+        var unique = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (name, value) in configs)
         {
-            if (!once.TryAdd(name, value)) throw run.WrongUse($"{name} is given twice.");
+            if (!unique.TryAdd(name, value)) throw run.UsageError($"{name} is given twice.");
         }
 
-        return once;
+        return unique;
     }
 }

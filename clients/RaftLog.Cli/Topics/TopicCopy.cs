@@ -7,8 +7,8 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic copy</c></summary>
 internal sealed class TopicCopy : Verb
 {
-    private readonly Argument<string> _source = Values.Name("source", "The topic to read.");
-    private readonly Argument<string> _target = Values.Name("target", "The topic to append to. It must exist.");
+    private readonly Argument<string> _source = Values.NameArgument("source", "The topic to read.");
+    private readonly Argument<string> _target = Values.NameArgument("target", "The topic to append to. It must exist.");
     private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"The start position: {PositionSpec.Help} Default: start.");
     private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "The end position (exclusive), in the same format as --from. Default: the current end.");
     private readonly Option<string?> _toProfile = Values.Text("--to-profile", "NAME", "The profile of the target cluster. Default: the source cluster.");
@@ -32,21 +32,21 @@ internal sealed class TopicCopy : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (source, target) = (run.Get(_source), run.Get(_target));
-        await using var other = run.Get(_toProfile) is { } profile ? new Connection(run, ConnectionSettings.OfProfile(run, profile), run.Connection.Settings) : null;
+        await using var other = run.Get(_toProfile) is { } profile ? new Connection(run, ConnectionSettings.FromProfile(run, profile), run.Connection.Settings) : null;
         var from = await run.ConnectAsync();
         var to = other is null ? from : await other.ClientAsync();
-        if (source == target && from.ClusterId == to.ClusterId) throw run.WrongUse("SOURCE and TARGET are the same topic.");
+        if (source == target && from.ClusterId == to.ClusterId) throw run.UsageError("SOURCE and TARGET are the same topic.");
         var start = run.Get(_from) ?? PositionSpec.Start;
-        var starts = await start.FindAsync(from.Admin, source, run.Token);
-        var ends = await (run.Get(_until) ?? PositionSpec.End).FindAsync(from.Admin, source, run.Token);
+        var starts = await start.ResolveOffsetsAsync(from.Admin, source, run.Token);
+        var ends = await (run.Get(_until) ?? PositionSpec.End).ResolveOffsetsAsync(from.Admin, source, run.Token);
         var keepsPartitions = await CountPartitionsAsync(run, to, target) == ends.Count;
         var wanted = ends.Where(end => end.Value > starts.GetValueOrDefault(end.Key)).ToDictionary();
-        if (await TransactionBlockedPartitions.FindLastingAsync(from, source, wanted, run.Token) is { } held)
-            throw new CliException(ExitCode.Conflict, "Nothing was copied.", held.Sentence, $"Wait for the transaction to complete, or use --until to stop before it. List the open transactions: {held.Command}");
+        if (await TransactionBlockedPartitions.FindAfterWaitingAsync(from, source, wanted, run.Token) is { } blocked)
+            throw new CliException(ExitCode.Conflict, "Nothing was copied.", blocked.Message, $"Wait for the transaction to complete, or use --until to stop before it. List the open transactions: {blocked.Command}");
         if (run.IsDryRun)
         {
-            var most = wanted.Sum(end => end.Value - starts.GetValueOrDefault(end.Key));
-            run.Output.Sentence("RecordsWritten", RecordSink.Planned(target, most), $"Would copy up to {DisplayFormat.Count(most, "record")} from topic {source} to topic {target}.");
+            var recordsMax = wanted.Sum(end => end.Value - starts.GetValueOrDefault(end.Key));
+            run.Output.ItemWithMessage("RecordsWritten", RecordSink.Planned(target, recordsMax), $"Would copy up to {DisplayFormat.Count(recordsMax, "record")} from topic {source} to topic {target}.");
             return;
         }
 
@@ -72,7 +72,7 @@ internal sealed class TopicCopy : Verb
         }
         catch (RaftLogException e) when (run.Get(_toProfile) is { } profile)
         {
-            throw SuggestedCommands.LeadTo([run.Tree.Connection.Profile.Name, profile], Failures.Explain(e));
+            throw SuggestedCommands.InsertFlags([run.Root.Connection.Profile.Name, profile], Failures.Translate(e));
         }
     }
 }

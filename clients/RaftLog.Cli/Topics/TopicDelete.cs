@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic delete</c></summary>
 internal sealed class TopicDelete : Verb
 {
-    private readonly Argument<string[]> _topics = Values.Names("topic", "The topics. If one of them does not exist, none is deleted.");
+    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics. If one of them does not exist, none is deleted.");
 
     public TopicDelete()
         : base("delete", "Delete topics with all their records.", "raftlog topic delete orders", "raftlog topic delete orders --dry-run") =>

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic describe</c></summary>
 internal sealed class TopicDescribe : Verb
 {
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
 
     public TopicDescribe()
         : base("describe", "Show a topic's partitions, leaders, ISR, offsets, sizes and config overrides.", "raftlog topic describe orders") =>
@@ -13,9 +13,9 @@ internal sealed class TopicDescribe : Verb
     {
         var client = await run.ConnectAsync();
         var topic = await client.Admin.DescribeTopicAsync(run.Get(_topic), run.Token);
-        var measuring = ReplicaSizes.ReadAsync(run, client.Admin, [topic]);
-        var reading = BestEffortQuery.AskAsync(run, "the topic configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
-        var (offsets, sizes, configs) = (await TopicOffsets.ReadAsync(run, client, topic), await measuring, await reading);
+        var sizesTask = ReplicaSizes.ReadAsync(run, client.Admin, [topic]);
+        var configsTask = BestEffortQuery.RunAsync(run, "the topic configs", ct => client.Admin.DescribeTopicConfigAsync(topic.Name, ct));
+        var (offsets, sizes, configs) = (await TopicOffsets.ReadAsync(run, client, topic), await sizesTask, await configsTask);
         var partitions = topic.Partitions.Select((partition, index) => new Row
         {
             { "partition", index },

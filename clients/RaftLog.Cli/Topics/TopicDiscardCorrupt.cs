@@ -19,7 +19,7 @@ internal sealed class TopicDiscardCorrupt : Verb
 
     private static readonly TimeSpan ListingInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<int?> _partition = Values.Number("--partition", "The partition.", 0, int.MaxValue, "-p");
 
     public TopicDiscardCorrupt()
@@ -35,13 +35,13 @@ internal sealed class TopicDiscardCorrupt : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (topic, index) = (run.Get(_topic), run.Get(_partition) ?? throw run.WrongUse("--partition is missing."));
+        var (topic, index) = (run.Get(_topic), run.Get(_partition) ?? throw run.UsageError("--partition is missing."));
         var name = string.Create(CultureInfo.InvariantCulture, $"{topic}/{index}");
         var path = string.Create(CultureInfo.InvariantCulture, $"topics/{Uri.EscapeDataString(topic)}/partitions/{index}/corrupt-ranges");
         var (url, list) = await ListAsync(run, path);
         if (list.Ranges.Count == 0)
         {
-            run.Output.List(Kind, [], run.Advise(
+            run.Output.List(Kind, [], run.WithConnectionFlags(
                 $"Broker {list.Leader}, the leader of {name}, knows of no corrupt range. It checks only the records that were read since it started. " +
                 $"To read them all: raftlog consume {topic} -p {index} --until end >/dev/null"));
             return;
@@ -50,15 +50,15 @@ internal sealed class TopicDiscardCorrupt : Verb
         var records = list.Ranges.Sum(static range => range.Records);
         var row = new Row { { "topic", topic }, { "partition", index }, { "leader", list.Leader }, { "records", records }, { "ranges", Cell.Table(list.Ranges.Select(RowOf)) } };
         var ranges = DisplayFormat.Count(list.Ranges.Count, "corrupt range");
-        if (Obstacle(list.Ranges) is { } obstacle)
+        if (FindBlockingError(list.Ranges) is { } blockingError)
         {
             row.Add("status", "failed");
             run.Output.Begin(Kind);
-            run.Output.Tell(row, $"{name} has {ranges}.");
-            throw obstacle;
+            run.Output.AddWithMessage(row, $"{name} has {ranges}.");
+            throw blockingError;
         }
 
-        if (records > 0) run.Terminal.Show(run.Advise($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}"));
+        if (records > 0) run.Terminal.WriteLines(run.WithConnectionFlags($"Warning: {MarkerWarning} Check afterwards: raftlog txn list --topic {topic}"));
         var what = $"{ranges} of {name} with up to {DisplayFormat.Count(records, "record")}";
         var discard = new CorruptRangeDiscard([.. list.Ranges.Select(OffsetRange.Of)]);
         await run.ConfirmAndApplyAtAsync(url.ToString(), Kind, new Change($"permanently discard {what}", $"Discarded {what}.", row, DiscardAsync));
@@ -73,7 +73,7 @@ internal sealed class TopicDiscardCorrupt : Verb
             {
                 var exitCode = e.Code == ErrorCode.KafkaStorageError.ProtocolName() ? ExitCode.Failed : e.ExitCode;
                 var advice = $"To see the ranges that remain: raftlog topic discard-corrupt {topic} --partition {index} --dry-run";
-                throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Why, advice) { Code = e.Code };
+                throw new CliException(exitCode, $"Discarding the corrupt ranges of {name} failed.", e.Reason, advice) { Code = e.Code };
             }
         }
     }
@@ -84,13 +84,13 @@ internal sealed class TopicDiscardCorrupt : Verb
         for (var listings = 1; ; listings++)
         {
             var (url, list) = await AdminApiCall.GetForChangeAsync(run, path, ApiJson.Default.CorruptRangeList);
-            if (listings == ListingsMax || Obstacle(list.Ranges) is null) return (url, list);
+            if (listings == ListingsMax || FindBlockingError(list.Ranges) is null) return (url, list);
             await Task.Delay(ListingInterval, run.Token);
         }
     }
 
     /// <summary>The reason not to discard yet; null when every range is lost.</summary>
-    private static CliException? Obstacle(IReadOnlyList<CorruptRangeDetail> ranges)
+    private static CliException? FindBlockingError(IReadOnlyList<CorruptRangeDetail> ranges)
     {
         if (ranges.All(static range => range.State == CorruptRangeState.Lost)) return null;
         var awaited = ranges.SelectMany(static range => range.AwaitedBrokers).Distinct().ToList();

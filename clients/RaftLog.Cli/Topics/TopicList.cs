@@ -16,8 +16,8 @@ internal sealed class TopicList : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         var topics = await admin.DescribeTopicsAsync(run.Token).Where(topic => !topic.IsInternal || run.Get(_internal)).ToListAsync(run.Token);
-        var sizes = run.Terminal.IsQuiet && run.Output.IsForPeople ? ReplicaSizes.Unknown : await ReplicaSizes.ReadAsync(run, admin, topics);
-        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.Advise("There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"));
+        var sizes = run.Terminal.IsQuiet && run.Output.IsHumanReadable ? ReplicaSizes.Unknown : await ReplicaSizes.ReadAsync(run, admin, topics);
+        run.Output.List("TopicList", topics.Select(topic => RowOf(topic, sizes)), run.WithConnectionFlags("There are no topics that you are authorized to describe. To create one: raftlog topic create NAME"));
     }
 
     /// <summary>Returns the worst state among the topic's partitions.</summary>

@@ -20,8 +20,8 @@ internal sealed class TopicOffsets(int partitions, Dictionary<int, long>? starts
     /// <summary>The offsets of a position in those partitions that have a leader; null when they are not known.</summary>
     internal static Task<Dictionary<int, long>?> FindAsync(Invocation run, RaftLogClient client, TopicDescription topic, Position position)
     {
-        List<int> led = [.. topic.Partitions.Index().Where(static partition => partition.Item.Leader >= 0).Select(static partition => partition.Index)];
-        return BestEffortQuery.AskAsync(run, $"the offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, led));
+        List<int> withLeader = [.. topic.Partitions.Index().Where(static partition => partition.Item.Leader >= 0).Select(static partition => partition.Index)];
+        return BestEffortQuery.RunAsync(run, $"the offsets of topic {topic.Name}", ct => OffsetLookup.FindAsync(client, topic.Name, position, ct, withLeader));
     }
 
     internal long? StartOf(int partition) => starts?.TryGetValue(partition, out var offset) == true ? offset : null;

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic partitions</c></summary>
 internal sealed class TopicPartitions : Verb
 {
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<int?> _total = Values.Number("--total", "The new total number of partitions.", 1);
 
     public TopicPartitions()
@@ -15,7 +15,7 @@ internal sealed class TopicPartitions : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (topic, total) = (run.Get(_topic), run.Get(_total) ?? throw run.WrongUse("--total is missing."));
+        var (topic, total) = (run.Get(_topic), run.Get(_total) ?? throw run.UsageError("--total is missing."));
         var admin = (await run.ConnectAsync()).Admin;
         var before = (await admin.DescribeTopicAsync(topic, run.Token)).Partitions.Count;
         if (total <= before)

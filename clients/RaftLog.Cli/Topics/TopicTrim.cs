@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Topics;
 /// <summary><c>raftlog topic trim</c></summary>
 internal sealed class TopicTrim : Verb
 {
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<PositionSpec?> _before = PositionSpec.Option("--before", $"Delete the records before this position: {PositionSpec.Help}");
     private readonly Option<int[]> _partitions = Partitions.Option("Trim only this partition.");
 
@@ -17,14 +17,14 @@ internal sealed class TopicTrim : Verb
 
     internal override async Task RunAsync(Invocation run)
     {
-        var (topic, before) = (run.Get(_topic), run.Get(_before) ?? throw run.WrongUse("--before is missing. To empty the topic: --before end"));
+        var (topic, before) = (run.Get(_topic), run.Get(_before) ?? throw run.UsageError("--before is missing. To empty the topic: --before end"));
         var admin = (await run.ConnectAsync()).Admin;
         var starts = await admin.ListOffsetsAsync(topic, Position.Earliest, run.Token);
 
         // Resolve the offsets now, so that only the previewed records are deleted, whatever is produced during the prompt. Fetch the end offsets
         // first, as a cap: a time with no later record resolves to the end, and a newer record may have arrived by then.
         var ends = await admin.ListOffsetsAsync(topic, Position.End, run.Token);
-        var found = await before.FindAsync(admin, topic, run.Get(_partitions), run.Token);
+        var found = await before.ResolveOffsetsAsync(admin, topic, run.Get(_partitions), run.Token);
         var offsets = found.ToDictionary(static cut => cut.Key, cut => Math.Min(cut.Value, ends.GetValueOrDefault(cut.Key)));
         var cuts = offsets.Select(cut => (Partition: cut.Key, Start: starts.GetValueOrDefault(cut.Key), Before: cut.Value)).ToList();
         var rows = cuts.Select(static cut => new Row { { "partition", cut.Partition }, { "start", cut.Start }, { "newStart", cut.Before }, { "records", cut.Before - cut.Start } });

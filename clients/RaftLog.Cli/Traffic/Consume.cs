@@ -14,7 +14,7 @@ internal sealed class Consume : Verb
     /// <summary>The capacity of the queue between the topic readers and the printer.</summary>
     private const int RecordsAheadMax = 1024;
 
-    private readonly Argument<string[]> _topics = Values.Names("topic", "The topics.");
+    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics.");
     private readonly Option<string?> _group = Values.Text("--group", "GROUP", "Join this consumer group, resume from its committed offsets, and commit the printed records.", "-g");
     private readonly Option<PositionSpec?> _from = PositionSpec.Option("--from", $"The start position: {PositionSpec.Help} Default: start. With --group, applies only to partitions without a committed offset.");
     private readonly Option<PositionSpec?> _until = PositionSpec.Option("--until", "The end position (exclusive), in the same format as --from. Default: wait for new records until Ctrl-C.");
@@ -47,12 +47,12 @@ internal sealed class Consume : Verb
     internal override async Task RunAsync(Invocation run)
     {
         var (group, from) = (run.Get(_group), run.Get(_from) ?? PositionSpec.Start);
-        if (run.Has(_format) && !run.Output.IsForPeople) throw run.WrongUse("--format cannot be combined with --output json, jsonl or yaml.");
+        if (run.Has(_format) && !run.Output.IsHumanReadable) throw run.UsageError("--format cannot be combined with --output json, jsonl or yaml.");
         if (group is not null && (run.Has(_until) || run.Has(_partitions)))
-            throw run.WrongUse("--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output.");
+            throw run.UsageError("--until and --partition cannot be combined with --group, because the group assigns the partitions. Use --count to limit the output.");
         if (group is not null && run.Has(_grep) && !run.IsDryRun)
-            throw run.WrongUse("--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run.");
-        if (group is not null && from.Position is null) throw run.WrongUse("With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek");
+            throw run.UsageError("--grep with --group would commit records that were not printed. To search the group's unread records, add --dry-run.");
+        if (group is not null && from.Position is null) throw run.UsageError("With --group, --from must be start, end or a time. To set specific offsets: raftlog group seek");
 
         var client = await run.ConnectAsync();
         string[] topics = [.. run.Get(_topics).Distinct()];
@@ -60,7 +60,7 @@ internal sealed class Consume : Verb
         var printer = new RecordPrinter(run, run.Get(_format), run.Get(_grep), run.Get(_count) ?? long.MaxValue);
         run.Output.Begin("RecordList");
         if (group is not null && !run.IsDryRun) await ReadInGroupAsync(run, client, group, topics, from.Position!, printer); // checked above
-        else await ReadAloneAsync(run, client, topics, printer);
+        else await ReadWithoutGroupAsync(run, client, topics, printer);
     }
 
     private static Regex ParsePattern(string text)
@@ -83,37 +83,37 @@ internal sealed class Consume : Verb
             new ConsumerOptions<byte[], byte[]> { GroupId = group, Topics = topics, StartAt = start, AckMode = AckMode.Explicit, Isolation = run.Get(_isolation) });
         await foreach (var batch in consumer.ReadBatchesAsync(run.Token))
         {
-            var taken = 0;
-            while (taken < batch.Count && !printer.IsFull) printer.Print(batch[taken++]);
+            var printed = 0;
+            while (printed < batch.Count && !printer.IsLimitReached) printer.Print(batch[printed++]);
             run.Output.Flush();
-            for (var i = 0; i < taken; i++) consumer.Acknowledge(batch[i]);
-            if (!printer.IsFull) continue;
+            for (var i = 0; i < printed; i++) consumer.Acknowledge(batch[i]);
+            if (!printer.IsLimitReached) continue;
             await consumer.CommitAsync(run.Token);
             return;
         }
     }
 
-    private async Task ReadAloneAsync(Invocation run, RaftLogClient client, string[] topics, RecordPrinter printer)
+    private async Task ReadWithoutGroupAsync(Invocation run, RaftLogClient client, string[] topics, RecordPrinter printer)
     {
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         var records = Channel.CreateBounded<ConsumedRecord<byte[], byte[]>>(new BoundedChannelOptions(RecordsAheadMax) { SingleReader = true });
-        var heldBack = new TransactionBlockedPartitions?[topics.Length];
+        var blockedByTopic = new TransactionBlockedPartitions?[topics.Length];
         var reading = ReadAllAsync();
         try
         {
-            while (!printer.IsFull && await records.Reader.WaitToReadAsync(run.Token))
+            while (!printer.IsLimitReached && await records.Reader.WaitToReadAsync(run.Token))
             {
-                while (!printer.IsFull && records.Reader.TryRead(out var record)) printer.Print(record);
+                while (!printer.IsLimitReached && records.Reader.TryRead(out var record)) printer.Print(record);
                 run.Output.Flush();
             }
         }
         finally
         {
-            await enough.CancelAsync();
+            await cancellation.CancelAsync();
             await reading;
         }
 
-        if (!printer.IsFull) run.Terminal.Note(heldBack.OfType<TransactionBlockedPartitions>().Select(held => $"The output is incomplete. {held.Sentence} See: {run.Advise(held.Command)}"));
+        if (!printer.IsLimitReached) run.Terminal.WriteInfo(blockedByTopic.OfType<TransactionBlockedPartitions>().Select(blocked => $"The output is incomplete. {blocked.Message} See: {run.WithConnectionFlags(blocked.Command)}"));
 
         async Task ReadAllAsync()
         {
@@ -125,10 +125,10 @@ internal sealed class Consume : Verb
         {
             try
             {
-                var (from, until) = await RangeOfAsync(run, client.Admin, topic, enough.Token);
-                heldBack[index] = await FindHeldBackAsync(run, client, topic, enough.Token);
+                var (from, until) = await RangeOfAsync(run, client.Admin, topic, cancellation.Token);
+                blockedByTopic[index] = await FindBlockedPartitionsAsync(run, client, topic, cancellation.Token);
                 await using var reader = client.CreateReader(topic, new ReaderOptions<byte[], byte[]> { Isolation = run.Get(_isolation) });
-                await foreach (var record in reader.ReadAsync(from, until, enough.Token)) await records.Writer.WriteAsync(record, enough.Token);
+                await foreach (var record in reader.ReadAsync(from, until, cancellation.Token)) await records.Writer.WriteAsync(record, cancellation.Token);
             }
             catch (Exception e)
             {
@@ -145,7 +145,7 @@ internal sealed class Consume : Verb
         // A dry run shows what the group would read without joining it. If retention has passed a committed offset, start at the log start offset.
         if (run.Get(_group) is { } group)
         {
-            var starts = await PositionSpec.Start.FindAsync(admin, topic, ct);
+            var starts = await PositionSpec.Start.ResolveOffsetsAsync(admin, topic, ct);
             var committed = (await admin.ListGroupOffsetsAsync(group, ct)).Where(o => o.Key.Topic == topic);
             from = Position.AtOffsets(committed.ToDictionary(static o => o.Key.Partition, o => Math.Max(o.Value, starts.GetValueOrDefault(o.Key.Partition))), from);
         }
@@ -157,8 +157,8 @@ internal sealed class Consume : Verb
     /// Finds an open transaction that cuts the output short. A read_committed reader caps an end or time position at the last stable offset, but
     /// waits for an explicit offset.
     /// </summary>
-    private async Task<TransactionBlockedPartitions?> FindHeldBackAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
+    private async Task<TransactionBlockedPartitions?> FindBlockedPartitionsAsync(Invocation run, RaftLogClient client, string topic, CancellationToken ct) =>
         run.Get(_until) is { Position: not null } until && run.Get(_isolation) == Isolation.ReadCommitted
-            ? await TransactionBlockedPartitions.FindAsync(client, topic, await until.FindAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
+            ? await TransactionBlockedPartitions.FindAsync(client, topic, await until.ResolveOffsetsAsync(client.Admin, topic, run.Get(_partitions), ct), ct)
             : null;
 }

@@ -11,17 +11,17 @@ internal static class InputLines
     /// <summary>Larger than brokers accept, but small enough to buffer.</summary>
     private const int RecordBytesMax = 64 << 20;
 
-    private static readonly StreamPipeReaderOptions Reading = new(bufferSize: 64 << 10, leaveOpen: true);
+    private static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: 64 << 10, leaveOpen: true);
 
     /// <summary>UTF-32 comes before UTF-16, because its little-endian byte order mark starts with UTF-16's.</summary>
-    private static readonly Encoding[] Marked =
+    private static readonly Encoding[] BomEncodings =
         [Encoding.UTF8, new UTF32Encoding(false, true, true), new UTF32Encoding(true, true, true), new UnicodeEncoding(false, true, true), new UnicodeEncoding(true, true, true)];
 
     /// <summary>Yields each line as soon as it is complete, without LF or CRLF. Empty lines are skipped but still advance the line number.</summary>
     /// <exception cref="CliException">A line is too long, or the text does not match its byte order mark.</exception>
     internal static async IAsyncEnumerable<(long Number, byte[] Line)> ReadAsync(Stream input, [EnumeratorCancellation] CancellationToken ct)
     {
-        var reader = await WithoutMarkAsync(PipeReader.Create(input, Reading), ct);
+        var reader = await SkipBomAsync(PipeReader.Create(input, ReaderOptions), ct);
         var (number, searched) = (0L, 0L);
         while (true)
         {
@@ -30,13 +30,13 @@ internal static class InputLines
             while (rest.Slice(searched).PositionOf((byte)'\n') is { } end)
             {
                 number++;
-                if (WithoutReturn(rest.Slice(0, end)) is { Length: > 0 } line) yield return (number, line);
+                if (TrimCarriageReturn(rest.Slice(0, end)) is { Length: > 0 } line) yield return (number, line);
                 (rest, searched) = (rest.Slice(rest.GetPosition(1, end)), 0);
             }
 
             if (read.IsCompleted)
             {
-                if (WithoutReturn(rest) is { Length: > 0 } last) yield return (number + 1, last);
+                if (TrimCarriageReturn(rest) is { Length: > 0 } last) yield return (number + 1, last);
                 yield break;
             }
 
@@ -48,7 +48,7 @@ internal static class InputLines
     /// <summary>Reads the entire input unchanged.</summary>
     internal static async Task<byte[]> ReadAllAsync(Stream input, CancellationToken ct)
     {
-        var reader = PipeReader.Create(input, Reading);
+        var reader = PipeReader.Create(input, ReaderOptions);
         while (true)
         {
             var read = await NextAsync(reader, ct);
@@ -58,22 +58,22 @@ internal static class InputLines
         }
     }
 
-    private static async Task<PipeReader> WithoutMarkAsync(PipeReader reader, CancellationToken ct)
+    private static async Task<PipeReader> SkipBomAsync(PipeReader reader, CancellationToken ct)
     {
         while (true)
         {
             var read = await NextAsync(reader, ct);
             var head = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, 4)).ToArray();
-            if (!read.IsCompleted && Array.Exists(Marked, encoding => encoding.Preamble.Length > head.Length && encoding.Preamble.StartsWith(head)))
+            if (!read.IsCompleted && Array.Exists(BomEncodings, encoding => encoding.Preamble.Length > head.Length && encoding.Preamble.StartsWith(head)))
             {
                 reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 continue;
             }
 
-            var marked = Array.Find(Marked, encoding => head.AsSpan().StartsWith(encoding.Preamble));
-            if (marked is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0]) throw NoText("Every second byte is zero, as in UTF-16 without a byte order mark.");
-            reader.AdvanceTo(read.Buffer.GetPosition(marked?.Preamble.Length ?? 0));
-            return marked is null or UTF8Encoding ? reader : PipeReader.Create(Encoding.CreateTranscodingStream(reader.AsStream(), marked, Encoding.UTF8), Reading);
+            var bomEncoding = Array.Find(BomEncodings, encoding => head.AsSpan().StartsWith(encoding.Preamble));
+            if (bomEncoding is null && head is [not 0, 0, not 0, 0] or [0, not 0, 0, not 0]) throw EncodingError("Every second byte is zero, as in UTF-16 without a byte order mark.");
+            reader.AdvanceTo(read.Buffer.GetPosition(bomEncoding?.Preamble.Length ?? 0));
+            return bomEncoding is null or UTF8Encoding ? reader : PipeReader.Create(Encoding.CreateTranscodingStream(reader.AsStream(), bomEncoding, Encoding.UTF8), ReaderOptions);
         }
     }
 
@@ -86,11 +86,11 @@ internal static class InputLines
         }
         catch (DecoderFallbackException)
         {
-            throw NoText("The input does not match the encoding of its byte order mark.");
+            throw EncodingError("The input does not match the encoding of its byte order mark.");
         }
     }
 
-    private static byte[] WithoutReturn(ReadOnlySequence<byte> line) => line.ToArray() switch
+    private static byte[] TrimCarriageReturn(ReadOnlySequence<byte> line) => line.ToArray() switch
     {
         [.. var text, (byte)'\r'] => text,
         var text => text,
@@ -102,5 +102,5 @@ internal static class InputLines
             throw new CliException(ExitCode.Failed, $"{what} is too long for a record.", $"It exceeds {DisplayFormat.Bytes(RecordBytesMax)}.", "Check that it is the right input.");
     }
 
-    private static CliException NoText(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it unchanged as one record with --format raw.");
+    private static CliException EncodingError(string why) => new(ExitCode.Failed, "The input cannot be read as lines.", why, "Save it as UTF-8, or send it unchanged as one record with --format raw.");
 }

@@ -8,14 +8,14 @@ namespace RaftLog.Cli.Traffic;
 /// </summary>
 internal sealed class LineAckTracker
 {
-    private readonly List<(long First, long Last)> _unconfirmed = [];
+    private readonly List<(long First, long Last)> _unacknowledged = [];
     private long? _last;
     private bool _hasAcknowledgedLines;
 
     /// <summary>
     /// Describes where to resume; null before the first line. Lists every unacknowledged line, because the user cannot get this information later.
     /// </summary>
-    internal string? Sentence => _unconfirmed switch
+    internal string? Summary => _unacknowledged switch
     {
         [] => _last is null ? null : $"All lines up to line {_last} were written.",
         [var (first, last)] when first == last => $"Line {first} was not acknowledged.{OtherLines}",
@@ -25,14 +25,14 @@ internal sealed class LineAckTracker
     private string OtherLines => _hasAcknowledgedLines ? $" All other lines up to line {_last} were written." : " No later lines were sent.";
 
     private IEnumerable<string> Ranges =>
-        _unconfirmed.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
+        _unacknowledged.Select(static range => string.Create(CultureInfo.InvariantCulture, $"{range.First}{(range.First == range.Last ? "" : $"-{range.Last}")}"));
 
     /// <summary>Must be called for each line, in input order.</summary>
-    internal void Note(long line, bool isConfirmed)
+    internal void Record(long line, bool isAcknowledged)
     {
-        if (!isConfirmed && _unconfirmed is [.., var (first, last)] && last == _last) _unconfirmed[^1] = (first, line);
-        else if (!isConfirmed) _unconfirmed.Add((line, line));
-        _hasAcknowledgedLines |= isConfirmed;
+        if (!isAcknowledged && _unacknowledged is [.., var (first, last)] && last == _last) _unacknowledged[^1] = (first, line);
+        else if (!isAcknowledged) _unacknowledged.Add((line, line));
+        _hasAcknowledgedLines |= isAcknowledged;
         _last = line;
     }
 

@@ -27,12 +27,12 @@ internal sealed class LineFormat
             var (field, text) = _parts[i];
             if (field == '\0')
             {
-                rest = rest.StartsWith(text) ? rest[text.Length..] : throw Lacks(text);
+                rest = rest.StartsWith(text) ? rest[text.Length..] : throw MissingTextError(text);
                 continue;
             }
 
             var length = i + 1 == _parts.Count ? rest.Length : i + 2 == _parts.Count ? rest.LastIndexOf(_parts[i + 1].Text) : rest.IndexOf(_parts[i + 1].Text);
-            if (length < 0) throw Lacks(_parts[i + 1].Text);
+            if (length < 0) throw MissingTextError(_parts[i + 1].Text);
             record = field switch
             {
                 'k' => record with { Key = length == 0 ? null : rest[..length].ToArray() },
@@ -45,5 +45,5 @@ internal sealed class LineFormat
         return rest.IsEmpty ? record : throw new FormatException("The line has extra text after the end of the template.");
     }
 
-    private static FormatException Lacks(byte[] text) => new($"The line is missing the '{SafeText.Of(text, keepsLayout: false)}' that the template requires.");
+    private static FormatException MissingTextError(byte[] text) => new($"The line is missing the '{SafeText.Escape(text, keepsLayout: false)}' that the template requires.");
 }

@@ -11,9 +11,9 @@ internal sealed class Produce : Verb
         @"The input format. lines (default): each line is a value. raw: the entire input is one value. json: each line is a record as printed by consume -o jsonl. Or a line template such as '%k\t%v', "
         + "with %k for the key, %v for the value and %p for the partition. A template without %v produces tombstones.";
 
-    private readonly Argument<string> _topic = Values.Name("topic", "The topic.");
+    private readonly Argument<string> _topic = Values.NameArgument("topic", "The topic.");
     private readonly Option<string?> _key = Values.Text("--key", "KEY", "The key for records that have no key in the input.", "-k");
-    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Many("--header", "NAME=VALUE", "A header to add to every record. Can be repeated.", Values.ParsePair, "-H");
+    private readonly Option<KeyValuePair<string, string>[]> _headers = Values.Repeatable("--header", "NAME=VALUE", "A header to add to every record. Can be repeated.", Values.ParsePair, "-H");
     private readonly Option<int?> _partition = Values.Number("--partition", "Write all records to this partition. Default: partition by key.", 0, int.MaxValue, "-p");
     private readonly Option<string?> _file = Values.Text("--file", "FILE", "Read this file instead of stdin.");
     private readonly Option<InputFormat?> _format = Values.Of<InputFormat?>("--format", "FORMAT", FormatHelp, ParseFormat, "-f");
@@ -41,12 +41,12 @@ internal sealed class Produce : Verb
         var topic = run.Get(_topic);
         await using var file = run.Get(_file) is { } path and not "-" ? UserFile.Open("--file", run.CliEnvironment.FullPath(path)) : null;
         var client = await run.ConnectAsync();
-        if (file is null && run.CliEnvironment.IsInTerminal) run.Terminal.Note($"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
+        if (file is null && run.CliEnvironment.IsStdinTerminal) run.Terminal.WriteInfo($"Type one record per line. To finish, press {(OperatingSystem.IsWindows() ? "Ctrl-Z" : "Ctrl-D")}.");
         var records = ReadAsync(run, file ?? run.CliEnvironment.In);
         if (run.IsDryRun)
         {
             var count = await CheckAsync(client, topic, records, run.Token);
-            run.Output.Sentence("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}.");
+            run.Output.ItemWithMessage("RecordsWritten", RecordSink.Planned(topic, count), $"Would write {DisplayFormat.Count(count, "record")} to topic {topic}.");
             return;
         }
 
@@ -85,7 +85,7 @@ internal sealed class Produce : Verb
         RecordHeader[] headers = [.. run.Get(_headers).Select(static header => new RecordHeader(header.Key, Encoding.UTF8.GetBytes(header.Value)))];
         if ((run.Get(_format) ?? InputFormat.Lines).ReadLine is not { } read)
         {
-            yield return Complete(new OutgoingRecord(null, await InputLines.ReadAllAsync(input, run.Token)));
+            yield return ApplyOptions(new OutgoingRecord(null, await InputLines.ReadAllAsync(input, run.Token)));
             yield break;
         }
 
@@ -101,11 +101,11 @@ internal sealed class Produce : Verb
                 throw new CliException(ExitCode.Failed, $"Line {number} of {run.Get(_file) ?? "the input"} is not a valid record.", e.Message, "Fix the line and resume from there. Use --dry-run to validate the input without writing.");
             }
 
-            yield return Complete(record with { Line = number });
+            yield return ApplyOptions(record with { Line = number });
         }
 
-        OutgoingRecord Complete(OutgoingRecord own) =>
-            own with { Key = own.Key ?? key, Partition = partition ?? own.Partition, Headers = own.Headers is null ? headers : [.. own.Headers, .. headers] };
+        OutgoingRecord ApplyOptions(OutgoingRecord parsed) =>
+            parsed with { Key = parsed.Key ?? key, Partition = partition ?? parsed.Partition, Headers = parsed.Headers is null ? headers : [.. parsed.Headers, .. headers] };
     }
 
     /// <param name="ReadLine">Parses a line into a record. Null if the entire input is one value.</param>

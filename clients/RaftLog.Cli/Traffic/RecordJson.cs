@@ -15,7 +15,7 @@ internal static class RecordJson
 {
     private const string Base64 = "Base64";
 
-    private static readonly string[] Known = ["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp", "topic", "offset"];
+    private static readonly string[] KnownFields = ["key", "keyBase64", "value", "valueBase64", "headers", "partition", "timestamp", "topic", "offset"];
 
     /// <summary>Adds key, value and headers to a row.</summary>
     internal static Row WithContent(Row row, byte[]? key, byte[]? value, IEnumerable<RecordHeader> headers)
@@ -57,10 +57,10 @@ internal static class RecordJson
 
     private static OutgoingRecord Read(JsonElement record)
     {
-        const string Form = """A record looks like {"key": "a", "value": "b"}. To send each line as a value, omit --format.""";
-        if (record.ValueKind != JsonValueKind.Object) throw new FormatException($"The line is not a JSON object. {Form}");
-        if (record.EnumerateObject().Select(static part => part.Name).Except(Known).FirstOrDefault() is { } unknown)
-            throw new FormatException($"Unknown field '{unknown}'. {(Spelling.Closest(unknown, Known) is { } near ? $"Did you mean '{near}'?" : Form)}");
+        const string FormatHint = """A record looks like {"key": "a", "value": "b"}. To send each line as a value, omit --format.""";
+        if (record.ValueKind != JsonValueKind.Object) throw new FormatException($"The line is not a JSON object. {FormatHint}");
+        if (record.EnumerateObject().Select(static part => part.Name).Except(KnownFields).FirstOrDefault() is { } unknown)
+            throw new FormatException($"Unknown field '{unknown}'. {(Spelling.Closest(unknown, KnownFields) is { } near ? $"Did you mean '{near}'?" : FormatHint)}");
         if (!record.TryGetProperty("value", out _) && !record.TryGetProperty("value" + Base64, out _)) throw new FormatException("The value field is missing. For a tombstone, set it to null.");
         return new OutgoingRecord(BytesOf(record, "key"), BytesOf(record, "value"))
         {

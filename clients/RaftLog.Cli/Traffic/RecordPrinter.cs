@@ -20,13 +20,13 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
     private readonly bool _isOneLine = template is null && run.Output.IsWide;
     private long _printed;
 
-    internal bool IsFull => _printed >= limit;
+    internal bool IsLimitReached => _printed >= limit;
 
     internal void Print(in ConsumedRecord<byte[], byte[]> record)
     {
         if (pattern is not null && !Matches(pattern, record.Key) && !Matches(pattern, record.Value)) return;
         _printed++;
-        if (!run.Output.IsForPeople)
+        if (!run.Output.IsHumanReadable)
         {
             var row = new Row { { "topic", record.Topic }, { "partition", record.Partition }, { "offset", record.Offset }, { "timestamp", record.Timestamp } };
             run.Output.Add(RecordJson.WithContent(row, record.Key, record.Value, record.Headers));
@@ -57,5 +57,5 @@ internal sealed class RecordPrinter(Invocation run, RecordTemplate? template, Re
     private static byte[] BytesOf(long number) => Encoding.UTF8.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
     private void Write(byte[] bytes) =>
-        run.Output.Raw.Write(_isOneLine || run.CliEnvironment.IsOutTerminal ? Encoding.UTF8.GetBytes(SafeText.Of(bytes, keepsLayout: !_isOneLine)) : bytes);
+        run.Output.Raw.Write(_isOneLine || run.CliEnvironment.IsStdoutTerminal ? Encoding.UTF8.GetBytes(SafeText.Escape(bytes, keepsLayout: !_isOneLine)) : bytes);
 }

@@ -10,9 +10,9 @@ namespace RaftLog.Cli.Traffic;
 internal sealed class RecordSink
 {
     /// <summary>The grace period for in-flight records after Ctrl-C.</summary>
-    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ShutdownGracePeriod = TimeSpan.FromSeconds(5);
 
-    private readonly Queue<(Delivery Delivery, long? Line)> _underWay = new();
+    private readonly Queue<(Delivery Delivery, long? Line)> _inFlight = new();
     private readonly LineAckTracker _lines = new();
     private readonly SortedDictionary<int, (long Records, long First, long Last)> _written = [];
     private RaftLogException? _failure;
@@ -31,20 +31,20 @@ internal sealed class RecordSink
     {
         var partitions = (await client.Metadata.GetTopicAsync(topic, mayCreate: true, run.Token)).Partitions.Length;
         var sink = new RecordSink();
-        var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = LastChance });
+        var producer = client.CreateProducer(new ProducerOptions<byte[], byte[]> { Compression = compression, DeliveryTimeout = client.Options.CallTimeout, DisposeTimeout = ShutdownGracePeriod });
         var sending = sink.SendAsync(run, producer, topic, partitions, records);
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Records before an invalid line still get their full delivery timeout.
         await producer.FlushAsync(run.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await producer.DisposeAsync();
-        sink.TakeAnswers();
-        var isWhole = sending.IsCompletedSuccessfully && sink._failure is null;
-        sink.Print(run, topic, isWhole);
-        if (isWhole) return;
+        sink.DrainCompleted();
+        var succeeded = sending.IsCompletedSuccessfully && sink._failure is null;
+        sink.Print(run, topic, succeeded);
+        if (succeeded) return;
 
         // --timeout or Ctrl-C alone would hide the error that the producer kept retrying, such as a full disk.
-        if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried) run.Terminal.Show(retried.Message);
+        if (run.Token.IsCancellationRequested && sink._failure is { ErrorCode: not ErrorCode.RequestTimedOut } retried) run.Terminal.WriteLines(retried.Message);
         run.Token.ThrowIfCancellationRequested();
         if (sink._failure is not null) throw sink._failure;
         await sending;
@@ -60,28 +60,28 @@ internal sealed class RecordSink
             // In Kafka, a negative timestamp means that there is none.
             var timestamp = record.Timestamp >= DateTimeOffset.UnixEpoch ? record.Timestamp : null;
             var options = new RecordOptions { Partition = record.Partition, Timestamp = timestamp, Headers = record.Headers };
-            _underWay.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null keys and values are valid
-            TakeAnswers();
+            _inFlight.Enqueue((await producer.EnqueueAsync(topic, record.Key!, record.Value!, options, run.Token), record.Line)); // null keys and values are valid
+            DrainCompleted();
             if (_failure is not null) return;
             run.Terminal.Progress(progress);
         }
     }
 
-    private void TakeAnswers()
+    private void DrainCompleted()
     {
-        while (_underWay.TryPeek(out var next) && next.Delivery.IsCompleted)
+        while (_inFlight.TryPeek(out var next) && next.Delivery.IsCompleted)
         {
-            _underWay.Dequeue();
-            var isConfirmed = Take(next.Delivery);
-            if (next.Line is { } line) _lines.Note(line, isConfirmed);
+            _inFlight.Dequeue();
+            var isAcknowledged = RecordResult(next.Delivery);
+            if (next.Line is { } line) _lines.Record(line, isAcknowledged);
         }
     }
 
-    private bool Take(Delivery answered)
+    private bool RecordResult(Delivery delivery)
     {
         try
         {
-            var (_, partition, offset) = answered.GetAwaiter().GetResult();
+            var (_, partition, offset) = delivery.GetAwaiter().GetResult();
             _written[partition] = _written.TryGetValue(partition, out var earlier) ? (earlier.Records + 1, earlier.First, offset) : (1, offset, offset);
             _records++;
             return true;
@@ -93,14 +93,14 @@ internal sealed class RecordSink
         }
     }
 
-    private void Print(Invocation run, string topic, bool isWhole)
+    private void Print(Invocation run, string topic, bool succeeded)
     {
         Row[] partitions = [.. _written.Select(static p => new Row { { "partition", p.Key }, { "records", p.Value.Records }, { "firstOffset", p.Value.First }, { "lastOffset", p.Value.Last } })];
-        var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", isWhole ? "done" : "failed" } };
+        var row = new Row { { "topic", topic }, { "records", _records }, { "partitions", Cell.Table(partitions) }, { "status", succeeded ? "done" : "failed" } };
         var where = _records == 1 ? $", partition {_written.Keys.Single()}, offset {_written.Values.Single().First}" : "";
-        var lines = Table.Below(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
-        if (!isWhole) _lines.AddTo(row);
-        run.Output.Sentence("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
-        if (!isWhole && _lines.Sentence is { } sentence) run.Terminal.Show(sentence);
+        var lines = Table.FormatNested(row, isWide: true).Where(_ => run.Output.IsWide).Prepend($"Wrote {DisplayFormat.Count(_records, "record")} to topic {topic}{where}.");
+        if (!succeeded) _lines.AddTo(row);
+        run.Output.ItemWithMessage("RecordsWritten", row, run.Terminal.IsQuiet ? [] : lines);
+        if (!succeeded && _lines.Summary is { } summary) run.Terminal.WriteLines(summary);
     }
 }

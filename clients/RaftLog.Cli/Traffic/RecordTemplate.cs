@@ -34,12 +34,12 @@ internal sealed class RecordTemplate
                 ('\\', 'r') => '\r',
                 ('\\', '0') => '\0',
                 ('\\', '\\') or ('%', '%') or (not ('\\' or '%'), _) => first,
-                _ => throw Wrong(),
+                _ => throw InvalidTemplateError(),
             });
         }
 
         EndText();
-        return parts.Exists(static part => part.Item1 != '\0') ? new RecordTemplate(parts) : throw Wrong();
+        return parts.Exists(static part => part.Item1 != '\0') ? new RecordTemplate(parts) : throw InvalidTemplateError();
 
         void EndText()
         {
@@ -47,6 +47,6 @@ internal sealed class RecordTemplate
             text.Clear();
         }
 
-        FormatException Wrong() => new($@"a template with at least one of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no escapes other than \n \t \r \0 \\ %%");
+        FormatException InvalidTemplateError() => new($@"a template with at least one of {string.Join(' ', fields.Select(static letter => $"%{letter}"))}, and no escapes other than \n \t \r \0 \\ %%");
     }
 }

@@ -5,16 +5,16 @@ namespace RaftLog.Cli.Transactions;
 
 /// <summary>The partitions where an open transaction blocks a read_committed reader before the end of its range.</summary>
 /// <param name="Topic">The topic.</param>
-/// <param name="From">The last stable offset of each blocked partition.</param>
-internal sealed record TransactionBlockedPartitions(string Topic, IReadOnlyList<KeyValuePair<int, long>> From)
+/// <param name="LastStableOffsets">The last stable offset of each blocked partition.</param>
+internal sealed record TransactionBlockedPartitions(string Topic, IReadOnlyList<KeyValuePair<int, long>> LastStableOffsets)
 {
     /// <summary>The time to wait for open transactions. A transactional topic nearly always has one open, and most complete quickly.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CompletionTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    internal string Sentence => $"{(From.Count == 1 ? "An open transaction blocks" : "Open transactions block")} read_committed consumers of "
-        + $"{Phrases.List(From.Select(partition => $"{Topic}/{partition.Key} at offset {partition.Value}"))}.";
+    internal string Message => $"{(LastStableOffsets.Count == 1 ? "An open transaction blocks" : "Open transactions block")} read_committed consumers of "
+        + $"{Phrases.List(LastStableOffsets.Select(partition => $"{Topic}/{partition.Key} at offset {partition.Value}"))}.";
 
     internal string Command => $"raftlog txn list --topic {Topic}";
 
@@ -26,18 +26,18 @@ internal sealed record TransactionBlockedPartitions(string Topic, IReadOnlyList<
     {
         if (ends.Count == 0) return null;
         var stable = await OffsetLookup.FindAsync(client, topic, Position.End, ct, [.. ends.Keys], Isolation.ReadCommitted);
-        List<KeyValuePair<int, long>> held = [.. stable.Where(partition => partition.Value < ends[partition.Key]).OrderBy(static partition => partition.Key)];
-        return held.Count == 0 ? null : new TransactionBlockedPartitions(topic, held);
+        List<KeyValuePair<int, long>> blocked = [.. stable.Where(partition => partition.Value < ends[partition.Key]).OrderBy(static partition => partition.Key)];
+        return blocked.Count == 0 ? null : new TransactionBlockedPartitions(topic, blocked);
     }
 
     /// <summary>Like <see cref="FindAsync"/>, but first waits briefly for open transactions to complete.</summary>
-    internal static async Task<TransactionBlockedPartitions?> FindLastingAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
+    internal static async Task<TransactionBlockedPartitions?> FindAfterWaitingAsync(RaftLogClient client, string topic, IReadOnlyDictionary<int, long> ends, CancellationToken ct)
     {
         var began = TimeProvider.System.GetTimestamp();
-        while (await FindAsync(client, topic, ends, ct) is { } held)
+        while (await FindAsync(client, topic, ends, ct) is { } blocked)
         {
-            if (TimeProvider.System.GetElapsedTime(began) >= Patience) return held;
-            await Task.Delay(LookInterval, ct);
+            if (TimeProvider.System.GetElapsedTime(began) >= CompletionTimeout) return blocked;
+            await Task.Delay(PollInterval, ct);
         }
 
         return null;

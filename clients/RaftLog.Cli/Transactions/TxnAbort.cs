@@ -6,25 +6,25 @@ internal sealed class TxnAbort : Verb
     private const string Kind = "TransactionAbort";
     private const string StateTopic = "__transaction_state";
 
-    private readonly Argument<string[]> _ids = Values.Names("id", "Transactional ids. Their producers are fenced and must be restarted.", isOptional: true);
+    private readonly Argument<string[]> _ids = Values.NamesArgument("id", "Transactional ids. Their producers are fenced and must be restarted.", isOptional: true);
     private readonly Option<string?> _hangingIn = Values.Text("--hanging-in", "TOPIC", "Abort this topic's hanging transactions, which no coordinator will complete.");
-    private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
+    private readonly Option<TimeSpan?> _idleThreshold = OpenTransaction.IdleThresholdOption();
 
     public TxnAbort()
         : base("abort", "Abort open transactions to unblock read_committed consumers.", "raftlog txn abort payments", "raftlog txn abort --hanging-in orders")
     {
         Add(_ids);
         Add(_hangingIn, NameKind.Topic);
-        Add(_silence);
+        Add(_idleThreshold);
     }
 
     internal override async Task RunAsync(Invocation run)
     {
         var (ids, topic) = (run.Get(_ids), run.Get(_hangingIn));
-        if ((ids.Length == 0) == (topic is null)) throw run.WrongUse("Specify either transactional ids or --hanging-in.");
+        if ((ids.Length == 0) == (topic is null)) throw run.UsageError("Specify either transactional ids or --hanging-in.");
         var admin = (await run.ConnectAsync()).Admin;
-        var changes = topic is null ? await FenceAsync(admin, ids, run.Token) : await AbortHangingAsync(admin, topic, run.Get(_silence), run.Token);
-        if (changes.Count == 0) run.Output.List(Kind, [], run.Advise($"Topic {topic} has no hanging transactions. List its open transactions: raftlog txn list --topic {topic}"));
+        var changes = topic is null ? await FenceAsync(admin, ids, run.Token) : await AbortHangingAsync(admin, topic, run.Get(_idleThreshold), run.Token);
+        if (changes.Count == 0) run.Output.List(Kind, [], run.WithConnectionFlags($"Topic {topic} has no hanging transactions. List its open transactions: raftlog txn list --topic {topic}"));
         else await run.ConfirmAndApplyAsync(Kind, changes);
     }
 
@@ -49,17 +49,17 @@ internal sealed class TxnAbort : Verb
         return changes;
     }
 
-    private static async Task<List<Change>> AbortHangingAsync(AdminClient admin, string topic, TimeSpan? silence, CancellationToken ct)
+    private static async Task<List<Change>> AbortHangingAsync(AdminClient admin, string topic, TimeSpan? idleThreshold, CancellationToken ct)
     {
-        var hanging = (await OpenTransaction.FindAsync(admin, topic, silence, ct)).FindAll(static open => open.Hangs);
-        if (hanging.Exists(static open => open.Known is null)) await RequireCoordinatorsAsync(admin, ct);
+        var hanging = (await OpenTransaction.FindAsync(admin, topic, idleThreshold, ct)).FindAll(static open => open.IsHanging);
+        if (hanging.Exists(static open => open.CoordinatorState is null)) await RequireCoordinatorsAsync(admin, ct);
         return hanging.ConvertAll(Abort);
 
         Change Abort(OpenTransaction open)
         {
             var what = $"the transaction of producer {open.Producer.ProducerId} in {open.Partition} from offset {open.Producer.TransactionStartOffset}";
-            var doubt = open.Known is null ? ", which belongs to no transactional id that you are authorized to describe" : "";
-            return new Change($"abort {what}{doubt}", $"Aborted {what}.", open.ToRow(), () => admin.AbortTransactionAsync(open.Partition, open.Producer, ct));
+            var caveat = open.CoordinatorState is null ? ", which belongs to no transactional id that you are authorized to describe" : "";
+            return new Change($"abort {what}{caveat}", $"Aborted {what}.", open.ToRow(), () => admin.AbortTransactionAsync(open.Partition, open.Producer, ct));
         }
     }
 

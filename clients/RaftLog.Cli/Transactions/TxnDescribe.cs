@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Transactions;
 /// <summary><c>raftlog txn describe</c></summary>
 internal sealed class TxnDescribe : Verb
 {
-    private readonly Argument<string> _id = Values.Name("id", "The transactional id.");
+    private readonly Argument<string> _id = Values.NameArgument("id", "The transactional id.");
 
     public TxnDescribe()
         : base("describe", "Show the state and partitions of a transactional id's latest transaction.", "raftlog txn describe payments") => Add(_id);

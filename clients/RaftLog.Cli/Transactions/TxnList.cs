@@ -4,14 +4,14 @@ namespace RaftLog.Cli.Transactions;
 internal sealed class TxnList : Verb
 {
     private readonly Option<string?> _topic = Values.Text("--topic", "TOPIC", "List this topic's open transactions, and show which are hanging.");
-    private readonly Option<TimeSpan?> _silence = OpenTransaction.SilenceOption();
+    private readonly Option<TimeSpan?> _idleThreshold = OpenTransaction.IdleThresholdOption();
 
     public TxnList()
         : base("list", "List the transactional ids with the state of their last transaction.", "raftlog txn list", "raftlog txn list --topic orders")
     {
         Aliases.Add("ls");
         Add(_topic, NameKind.Topic);
-        Add(_silence);
+        Add(_idleThreshold);
     }
 
     internal static Row RowOf(TransactionListing listing) =>
@@ -22,7 +22,7 @@ internal sealed class TxnList : Verb
         var admin = (await run.ConnectAsync()).Admin;
         if (run.Get(_topic) is { } topic)
         {
-            var open = await OpenTransaction.FindAsync(admin, topic, run.Get(_silence), run.Token);
+            var open = await OpenTransaction.FindAsync(admin, topic, run.Get(_idleThreshold), run.Token);
             run.Output.List("OpenTransactionList", open.Select(static one => one.ToRow()), $"No transaction is open in topic {topic}.");
             return;
         }

@@ -7,7 +7,7 @@ internal sealed class UserAdd : Verb
 {
     private static readonly SaslMechanism[] Mechanisms = [SaslMechanism.ScramSha512, SaslMechanism.ScramSha256];
 
-    private readonly Argument<string> _name = Values.Name("name", "The SASL user name.");
+    private readonly Argument<string> _name = Values.NameArgument("name", "The SASL user name.");
     private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserAdd()
@@ -21,7 +21,7 @@ internal sealed class UserAdd : Verb
     {
         var (admin, name) = ((await run.ConnectAsync()).Admin, run.Get(_name));
         if (await UserCredentials.FindAsync(admin, name, run.Token) is not null)
-            throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "A user with this name already exists.", $"To change the password: raftlog user passwd {Phrases.Word(name)}");
+            throw new CliException(ExitCode.Conflict, $"User {name} was not added.", "A user with this name already exists.", $"To change the password: raftlog user passwd {Phrases.ShellArgument(name)}");
         var row = new Row { { "name", name }, { "mechanisms", UserCredentials.MechanismsOf(Mechanisms) } };
         await run.ApplyAsync("UserAdd", new Change($"add user {name}", $"Added user {name}.", row, async () =>
         {

@@ -20,15 +20,15 @@ internal static class UserCredentials
     internal static async Task<string> ReadPasswordAsync(Invocation run, Option<string?> file, string user)
     {
         var path = run.Get(file);
-        var password = path is null ? await run.Terminal.AskSecretAsync($"New password for {user}", run.Token) : UserFile.ReadSecret(file.Name, run.CliEnvironment.FullPath(path));
-        if (password.Length == 0) throw Refused("The password is empty.");
+        var password = path is null ? await run.Terminal.PromptSecretAsync($"New password for {user}", run.Token) : UserFile.ReadSecret(file.Name, run.CliEnvironment.FullPath(path));
+        if (password.Length == 0) throw InvalidPasswordError("The password is empty.");
 
         // Password files are trimmed when read, so a password with surrounding whitespace would be unusable.
         if (password.Any(static c => char.IsControl(c) || c == '\uFFFD') || password.Trim() != password)
-            throw Refused("The password contains line breaks, control characters, leading or trailing whitespace, or invalid UTF-8.");
-        var isTyped = path is null && run.CliEnvironment.IsInTerminal;
-        return !isTyped || await run.Terminal.AskSecretAsync("Confirm password", run.Token) == password ? password : throw Refused("The passwords do not match.");
+            throw InvalidPasswordError("The password contains line breaks, control characters, leading or trailing whitespace, or invalid UTF-8.");
+        var isTyped = path is null && run.CliEnvironment.IsStdinTerminal;
+        return !isTyped || await run.Terminal.PromptSecretAsync("Confirm password", run.Token) == password ? password : throw InvalidPasswordError("The passwords do not match.");
 
-        CliException Refused(string why) => new(ExitCode.WrongUse, "The password was not set.", why, $"Enter the password at the prompt, pipe it to stdin, or use {file.Name}.");
+        CliException InvalidPasswordError(string why) => new(ExitCode.UsageError, "The password was not set.", why, $"Enter the password at the prompt, pipe it to stdin, or use {file.Name}.");
     }
 }

@@ -10,6 +10,6 @@ internal sealed class UserList : Verb
     {
         var users = await (await run.ConnectAsync()).Admin.ListUsersAsync(run.Token).ToListAsync(run.Token);
         var rows = users.Select(static user => new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } });
-        run.Output.List("UserList", rows, run.Advise("There are no users. To add one: raftlog user add NAME"));
+        run.Output.List("UserList", rows, run.WithConnectionFlags("There are no users. To add one: raftlog user add NAME"));
     }
 }

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Users;
 /// <summary><c>raftlog user passwd</c></summary>
 internal sealed class UserPasswd : Verb
 {
-    private readonly Argument<string> _name = Values.Name("name", "The user.");
+    private readonly Argument<string> _name = Values.NameArgument("name", "The user.");
     private readonly Option<string?> _passwordFile = UserCredentials.PasswordFile();
 
     public UserPasswd()
@@ -17,14 +17,14 @@ internal sealed class UserPasswd : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
-        var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
+        var currentMechanism = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         var row = new Row { { "name", user.Name }, { "mechanisms", UserCredentials.MechanismsOf(user.Iterations.Keys) } };
         await run.ApplyAsync("UserPasswd", new Change($"change the password of user {user.Name}", $"Changed the password of user {user.Name}.", row, async () =>
         {
             var password = await UserCredentials.ReadPasswordAsync(run, _passwordFile, user.Name);
 
             // Change this connection's mechanism last. After that, users who change their own password can no longer authenticate to another broker.
-            foreach (var (mechanism, iterations) in user.Iterations.OrderBy(pair => pair.Key == own))
+            foreach (var (mechanism, iterations) in user.Iterations.OrderBy(pair => pair.Key == currentMechanism))
                 await admin.SetUserPasswordAsync(user.Name, password, mechanism, iterations, run.Token);
         }));
     }

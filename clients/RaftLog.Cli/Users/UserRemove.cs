@@ -5,7 +5,7 @@ namespace RaftLog.Cli.Users;
 /// <summary><c>raftlog user remove</c></summary>
 internal sealed class UserRemove : Verb
 {
-    private readonly Argument<string> _name = Values.Name("name", "The user.");
+    private readonly Argument<string> _name = Values.NameArgument("name", "The user.");
 
     public UserRemove()
         : base("remove", "Delete a user's SCRAM credentials. The user's ACLs and quotas are kept.", "raftlog user remove alice") => Add(_name);
@@ -14,14 +14,14 @@ internal sealed class UserRemove : Verb
     {
         var admin = (await run.ConnectAsync()).Admin;
         var user = await UserCredentials.GetAsync(admin, run.Get(_name), run.Token);
-        var own = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
+        var currentMechanism = (await run.Connection.ClientOptionsAsync()).Sasl?.Mechanism;
         await run.ConfirmAndApplyAsync("UserRemove", new Change(
             $"remove user {user.Name}, who will no longer be able to authenticate",
-            run.Advise($"Removed user {user.Name}. The user's ACLs remain and would apply to a new user with that name. To remove them: raftlog acl remove --user {Phrases.Word(user.Name)}"),
+            run.WithConnectionFlags($"Removed user {user.Name}. The user's ACLs remain and would apply to a new user with that name. To remove them: raftlog acl remove --user {Phrases.ShellArgument(user.Name)}"),
             new Row { { "name", user.Name } },
             async () =>
             {
-                foreach (var mechanism in user.Iterations.Keys.OrderBy(mechanism => mechanism == own)) await admin.DeleteUserPasswordAsync(user.Name, mechanism, run.Token);
+                foreach (var mechanism in user.Iterations.Keys.OrderBy(mechanism => mechanism == currentMechanism)) await admin.DeleteUserPasswordAsync(user.Name, mechanism, run.Token);
             }));
     }
 }

@@ -8,17 +8,17 @@ namespace RaftLog.Client.Hosting.ExactlyOnce;
 /// </summary>
 internal sealed class OutputBuffer
 {
-    private const long RoundBytesMax = 4 << 20;
-    private const long BytesMax = 4 * RoundBytesMax;
+    private const long BatchBytesMax = 4 << 20;
+    private const long BytesMax = 4 * BatchBytesMax;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<OwnedPartition, SortedDictionary<long, HandledRecord>> _partitions = [];
     private long _bytes;
-    private long _roundBytes = RoundBytesMax;
+    private long _batchBytes = BatchBytesMax;
 
     internal bool IsFull => Volatile.Read(ref _bytes) >= BytesMax;
 
-    internal static bool IsDue(OwnedPartition partition) => !partition.IsGone && partition.FetchState.Proven != partition.Committed;
+    internal static bool IsDue(OwnedPartition partition) => !partition.IsUnassigned && partition.FetchState.ProcessedOffset != partition.Committed;
 
     /// <summary>Stores a record's output, replacing any earlier output. Call before marking the record as processed.</summary>
     internal void Put(HandledRecord record)
@@ -34,7 +34,7 @@ internal sealed class OutputBuffer
     }
 
     /// <summary>
-    /// Returns the output that is due, or null if there is none. The output stays buffered until <see cref="Settle"/>. Drops the output of partitions
+    /// Returns the output that is due, or null if there is none. The output stays buffered until <see cref="MarkCommitted"/>. Drops the output of partitions
     /// that are no longer assigned, because their new owner reprocesses the records.
     /// </summary>
     internal CommitBatch? Next(IEnumerable<OwnedPartition> owned)
@@ -44,13 +44,13 @@ internal sealed class OutputBuffer
         {
             foreach (var (partition, records) in _partitions)
             {
-                if (partition.IsGone && _partitions.Remove(partition)) _bytes -= records.Values.Sum(static r => r.Bytes);
+                if (partition.IsUnassigned && _partitions.Remove(partition)) _bytes -= records.Values.Sum(static r => r.Bytes);
             }
 
             if (due.Length == 0) return null;
-            var round = new CommitBatch([], []);
-            foreach (var partition in due) round.Offsets.Add((partition, Take(partition, _roundBytes / due.Length, round.Records)));
-            return round;
+            var batch = new CommitBatch([], []);
+            foreach (var partition in due) batch.Offsets.Add((partition, Take(partition, _batchBytes / due.Length, batch.Records)));
+            return batch;
         }
     }
 
@@ -59,34 +59,34 @@ internal sealed class OutputBuffer
     /// </summary>
     internal void Shrink()
     {
-        lock (_gate) _roundBytes = Math.Max(_roundBytes / 2, 1);
+        lock (_gate) _batchBytes = Math.Max(_batchBytes / 2, 1);
     }
 
     /// <summary>Removes a committed round's output and records its offsets.</summary>
-    internal void Settle(CommitBatch round)
+    internal void MarkCommitted(CommitBatch batch)
     {
         lock (_gate)
         {
-            _roundBytes = Math.Min(_roundBytes * 2, RoundBytesMax);
-            foreach (var record in round.Records) Remove(record);
-            foreach (var (partition, offset) in round.Offsets) partition.Committed = offset;
+            _batchBytes = Math.Min(_batchBytes * 2, BatchBytesMax);
+            foreach (var record in batch.Records) Remove(record);
+            foreach (var (partition, offset) in batch.Offsets) partition.Committed = offset;
         }
     }
 
     /// <returns>The offset to commit with the records taken.</returns>
-    private long Take(OwnedPartition partition, long room, List<HandledRecord> taken)
+    private long Take(OwnedPartition partition, long bytesLeft, List<HandledRecord> taken)
     {
-        var proven = partition.FetchState.Proven;
-        if (!_partitions.TryGetValue(partition, out var records)) return proven;
+        var processed = partition.FetchState.ProcessedOffset;
+        if (!_partitions.TryGetValue(partition, out var records)) return processed;
         foreach (var (offset, record) in records)
         {
-            if (offset >= proven) break;
-            if (room < 0) return offset;
+            if (offset >= processed) break;
+            if (bytesLeft < 0) return offset;
             taken.Add(record);
-            room -= record.Bytes;
+            bytesLeft -= record.Bytes;
         }
 
-        return proven;
+        return processed;
     }
 
     private void Remove(HandledRecord record)

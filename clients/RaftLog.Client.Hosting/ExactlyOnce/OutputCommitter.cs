@@ -17,7 +17,7 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private const int FailuresMax = 5;
 
     /// <summary>The idle poll interval. Offsets also advance without a record: at startup, and past transaction markers.</summary>
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DrainTimeMax = TimeSpan.FromSeconds(10);
 
     private readonly OutputBuffer _backlog = new();
@@ -26,12 +26,12 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     private Producer<byte[], byte[]> _producer = client.CreateProducer(options);
 
     /// <summary>The last round and its transaction, kept until the outcome is known.</summary>
-    private (CommitBatch Round, Transaction<byte[], byte[]> Transaction)? _unsettled;
+    private (CommitBatch Round, Transaction<byte[], byte[]> Transaction)? _unresolved;
     private volatile int _failures;
 
     internal required DeadLetters? DeadLetters { get; init; }
 
-    internal required TimeSpan PauseMax { get; init; }
+    internal required TimeSpan BackoffMax { get; init; }
 
     internal bool IsFull => _backlog.IsFull;
 
@@ -50,14 +50,14 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     /// <summary>Signals that more output may be due.</summary>
     internal void Wake() => _due.Set();
 
-    internal Task CatchUpAsync(CancellationToken ct) => WhileAsync(() => IsBehind, ct);
+    internal Task CatchUpAsync(CancellationToken ct) => WaitWhileAsync(() => IsBehind, ct);
 
     /// <summary>Waits, with a timeout, until the partitions' processed records are committed. The next owner reprocesses the rest.</summary>
     internal async ValueTask DrainAsync(PartitionsChange change, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(client.Options.WithinCall(DrainTimeMax), Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
-        await WhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])), either.Token)
+        await WaitWhileAsync(() => _failures < FailuresMax && change.Partitions.Any(p => OutputBuffer.IsDue(flow.Owned[p])), either.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -65,27 +65,27 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     internal async Task RunAsync(CancellationToken ct)
     {
         using var ending = ct.Register(Wake);
-        Backoff? pauses = null;
+        Backoff? backoff = null;
         for (var due = _due.Next; !ct.IsCancellationRequested; due = _due.Next)
         {
             try
             {
                 var isIdle = !await TryCommitAsync(ct).ConfigureAwait(false);
-                (_failures, pauses) = (0, null);
-                status.CannotCommit(null);
+                (_failures, backoff) = (0, null);
+                status.SetCommitFailure(null);
                 _progress.Set();
-                if (isIdle) await AsyncSignal.WaitAsync(due, LookInterval, Time).ConfigureAwait(false);
+                if (isIdle) await AsyncSignal.WaitAsync(due, PollInterval, Time).ConfigureAwait(false);
             }
             catch (Exception e)
             {
                 // Error boundary: only this loop can retry.
                 if (ct.IsCancellationRequested) break;
                 _backlog.Shrink();
-                if (++_failures >= FailuresMax) status.CannotCommit(e.Message);
+                if (++_failures >= FailuresMax) status.SetCommitFailure(e.Message);
                 HandlerLog.CommitsAgain(log, e, status.Handler);
                 _progress.Set();
-                pauses ??= new Backoff(client.Options.RetryBackoff, PauseMax);
-                await Task.Delay(pauses.Next(), Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                backoff ??= new Backoff(client.Options.RetryBackoff, BackoffMax);
+                await Task.Delay(backoff.Next(), Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
@@ -93,12 +93,12 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     }
 
     /// <summary>Returns true if the record itself is invalid, so that retrying in another transaction cannot succeed.</summary>
-    private static bool IsRefusal(Exception e) =>
-        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (ProduceErrorClassifier.IsAboutRecords(code) || code == ErrorCode.InvalidTopicException));
+    private static bool IsRejection(Exception e) =>
+        e is ArgumentException || (e is RaftLogException { ErrorCode: var code } && (ProduceErrorClassifier.IsRecordError(code) || code == ErrorCode.InvalidTopicException));
 
-    private async Task WhileAsync(Func<bool> holds, CancellationToken ct)
+    private async Task WaitWhileAsync(Func<bool> condition, CancellationToken ct)
     {
-        for (var progress = _progress.Next; holds(); progress = _progress.Next)
+        for (var progress = _progress.Next; condition(); progress = _progress.Next)
         {
             Wake();
             await progress.WaitAsync(ct).ConfigureAwait(false);
@@ -108,12 +108,12 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     /// <returns>False when nothing was due.</returns>
     private async Task<bool> TryCommitAsync(CancellationToken ct)
     {
-        await SettleAsync(ct).ConfigureAwait(false);
-        if (_backlog.Next(flow.Owned.Values) is not { } round) return false;
+        await ResolveOutcomeAsync(ct).ConfigureAwait(false);
+        if (_backlog.Next(flow.Owned.Values) is not { } batch) return false;
         var transaction = await BeginAsync(ct).ConfigureAwait(false);
-        _unsettled = (round, transaction);
-        await using (transaction.ConfigureAwait(false)) await WriteAsync(round, transaction, ct).ConfigureAwait(false);
-        await SettleAsync(ct).ConfigureAwait(false);
+        _unresolved = (batch, transaction);
+        await using (transaction.ConfigureAwait(false)) await WriteAsync(batch, transaction, ct).ConfigureAwait(false);
+        await ResolveOutcomeAsync(ct).ConfigureAwait(false);
         return true;
     }
 
@@ -133,13 +133,13 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     }
 
     /// <summary>Commits a round. If a record's output is rejected, aborts and queues the record's dead letter for the next round.</summary>
-    private async Task WriteAsync(CommitBatch round, Transaction<byte[], byte[]> transaction, CancellationToken ct)
+    private async Task WriteAsync(CommitBatch batch, Transaction<byte[], byte[]> transaction, CancellationToken ct)
     {
-        var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(round.Records.Count);
+        var deliveries = new List<(HandledRecord Record, Delivery Delivery)>(batch.Records.Count);
         HandledRecord? current = null;
         try
         {
-            foreach (var record in round.Records)
+            foreach (var record in batch.Records)
             {
                 current = record;
                 foreach (var (topic, key, value, extras) in record.Output) // the producer writes null as null
@@ -147,22 +147,22 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             }
 
             current = null;
-            await transaction.Work.SendOffsetsAsync(flow.Offsets, round.Offsets, ct).ConfigureAwait(false);
+            await transaction.Work.SendOffsetsAsync(flow.Offsets, batch.Offsets, ct).ConfigureAwait(false);
             await transaction.CommitAsync(ct).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsRefusal(e))
+        catch (Exception e) when (IsRejection(e))
         {
             await transaction.DisposeAsync().ConfigureAwait(false);
-            var (record, reason) = await FindRefusedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
+            var (record, reason) = await FindRejectedAsync(deliveries, ct).ConfigureAwait(false) ?? (current, e);
             if (record is null) throw;
-            Bury(record, reason);
+            DeadLetter(record, reason);
 
             // Each attempt finds one rejected record. With full rounds, many of them would delay every commit.
             _backlog.Shrink();
         }
     }
 
-    private static async Task<(HandledRecord?, Exception)?> FindRefusedAsync(List<(HandledRecord Record, Delivery Delivery)> deliveries, CancellationToken ct)
+    private static async Task<(HandledRecord?, Exception)?> FindRejectedAsync(List<(HandledRecord Record, Delivery Delivery)> deliveries, CancellationToken ct)
     {
         foreach (var (record, delivery) in deliveries)
         {
@@ -172,14 +172,14 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
             }
             catch (RaftLogException e)
             {
-                if (IsRefusal(e)) return (record, e);
+                if (IsRejection(e)) return (record, e);
             }
         }
 
         return null;
     }
 
-    private void Bury(HandledRecord record, Exception reason)
+    private void DeadLetter(HandledRecord record, Exception reason)
     {
         var (partition, offset) = (record.Partition.Id.Name, record.Source.Offset);
         if (record.IsDeadLetter || DeadLetters is null)
@@ -189,9 +189,9 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
     }
 
     /// <summary>Resolves the outcome of the last round. Nothing is written until the outcome is known.</summary>
-    private async Task SettleAsync(CancellationToken ct)
+    private async Task ResolveOutcomeAsync(CancellationToken ct)
     {
-        if (_unsettled is not var (round, transaction)) return;
+        if (_unresolved is not var (batch, transaction)) return;
 
         // The producer is still retrying the commit. Awaiting it again surfaces the reason that it gets no response.
         if (transaction.Outcome == TransactionOutcome.Unknown && !transaction.Work.Ended.IsCompleted) await transaction.CommitAsync(ct).ConfigureAwait(false);
@@ -199,11 +199,11 @@ internal sealed class OutputCommitter(RaftLogClient client, ConsumerFlow flow, P
         if (transaction.Outcome == TransactionOutcome.Unknown)
         {
             // Infer the outcome from the committed offsets of partitions that are still assigned. The other partitions no longer matter.
-            var stored = await flow.Offsets.FetchAsync([.. round.Offsets.Select(static o => o.Partition.Id)], ct).ConfigureAwait(false);
-            isCommitted = round.Offsets.TrueForAll(o => o.Partition.IsGone || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset);
+            var stored = await flow.Offsets.FetchAsync([.. batch.Offsets.Select(static o => o.Partition.Id)], ct).ConfigureAwait(false);
+            isCommitted = batch.Offsets.TrueForAll(o => o.Partition.IsUnassigned || stored.GetValueOrDefault(o.Partition.Id.Name, -1) == o.Offset);
         }
 
-        if (isCommitted) _backlog.Settle(round);
-        _unsettled = null;
+        if (isCommitted) _backlog.MarkCommitted(batch);
+        _unresolved = null;
     }
 }

@@ -12,9 +12,9 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// </summary>
 /// <param name="worker">Processes single records. Its consumer has <see cref="AckMode.Explicit"/>.</param>
 /// <param name="call">Calls the handler.</param>
-/// <param name="turn">Held during each call of the handler, also by <paramref name="worker"/>.</param>
+/// <param name="handlerLock">Held during each call of the handler, also by <paramref name="worker"/>.</param>
 internal sealed class BatchWorker<TKey, TValue>(
-    RecordWorker<TKey, TValue> worker, HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call, SemaphoreSlim turn)
+    RecordWorker<TKey, TValue> worker, HandlerCall<IReadOnlyList<ConsumedRecord<TKey, TValue>>> call, SemaphoreSlim handlerLock)
 {
     /// <summary>The latest recovery of each partition. These tasks do not fail.</summary>
     private readonly ConcurrentDictionary<TopicPartition, Task> _recoveries = new();
@@ -39,22 +39,22 @@ internal sealed class BatchWorker<TKey, TValue>(
     }
 
     /// <summary>Waits until no record of these partitions is being processed. They are revoked or lost, so their recoveries begin no further attempt.</summary>
-    internal ValueTask SettleAsync(PartitionsChange change) =>
+    internal ValueTask WaitForRecoveriesAsync(PartitionsChange change) =>
         new(Task.WhenAll(change.Partitions.Select(p => _recoveries.TryRemove(p, out var recovery) ? recovery : Task.CompletedTask)));
 
     private async ValueTask HandleAsync(IReadOnlyList<RawRecord> batch, CancellationTokenSource run, CancellationToken stopping)
     {
-        var endings = batch.DistinctBy(PartitionOf).Select(first => Consumer.EndingOf(first));
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource([stopping, .. endings]);
-        worker.Status.Reads();
+        var endings = batch.DistinctBy(PartitionOf).Select(first => Consumer.EndTokenOf(first));
+        using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource([stopping, .. endings]);
+        worker.Status.ClearConsumeFailure();
         if (batch is [var only])
         {
-            if (await worker.TryAsync(only, attempt: 1, leaving.Token).ConfigureAwait(false) is { } failure)
+            if (await worker.TryAsync(only, attempt: 1, stopOrRevoke.Token).ConfigureAwait(false) is { } failure)
                 Recover(only, run, ct => RetryAsync(only, failure, ct));
             else
                 Consumer.Acknowledge(only);
         }
-        else if (await TryAsync(batch, leaving.Token).ConfigureAwait(false) is { } reason)
+        else if (await TryAsync(batch, stopOrRevoke.Token).ConfigureAwait(false) is { } reason)
         {
             HandlerLog.SplitsBatch(worker.Log, reason, worker.Status.Handler, batch.Count, PartitionOf(batch[0]), batch[0].Offset);
             foreach (var partition in batch.GroupBy(PartitionOf))
@@ -68,7 +68,7 @@ internal sealed class BatchWorker<TKey, TValue>(
     /// <summary>Pauses a record's partition until the given background work completes.</summary>
     private void Recover(in RawRecord first, CancellationTokenSource run, Func<CancellationToken, Task> work)
     {
-        var (partition, ending) = (PartitionOf(first), Consumer.EndingOf(first));
+        var (partition, ending) = (PartitionOf(first), Consumer.EndTokenOf(first));
         var previous = _recoveries.GetValueOrDefault(partition, Task.CompletedTask);
         Consumer.Pause([partition]);
         _recoveries[partition] = Task.Run(RecoverAsync, CancellationToken.None);
@@ -77,12 +77,12 @@ internal sealed class BatchWorker<TKey, TValue>(
         {
             await previous.ConfigureAwait(false);
             FlushScope.Current = new FlushScope();
-            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(run.Token, ending);
+            using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(run.Token, ending);
             try
             {
-                await work(leaving.Token).ConfigureAwait(false);
+                await work(stopOrRevoke.Token).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (leaving.IsCancellationRequested)
+            catch (OperationCanceledException) when (stopOrRevoke.IsCancellationRequested)
             {
                 // Unacknowledged records are redelivered.
             }
@@ -98,44 +98,44 @@ internal sealed class BatchWorker<TKey, TValue>(
     }
 
     /// <summary>Processes records of one partition until all are done.</summary>
-    private async Task ProcessAsync(RawRecord[] records, CancellationToken leaving)
+    private async Task ProcessAsync(RawRecord[] records, CancellationToken stopOrRevoke)
     {
         if (records is [var only])
         {
-            await worker.HandleAsync(only, leaving).ConfigureAwait(false);
+            await worker.HandleAsync(only, stopOrRevoke).ConfigureAwait(false);
             Consumer.Acknowledge(only);
         }
-        else if (await TryAsync(records, leaving).ConfigureAwait(false) is not null)
+        else if (await TryAsync(records, stopOrRevoke).ConfigureAwait(false) is not null)
         {
-            await SplitAsync(records, leaving).ConfigureAwait(false);
+            await SplitAsync(records, stopOrRevoke).ConfigureAwait(false);
         }
     }
 
-    private async Task SplitAsync(RawRecord[] records, CancellationToken leaving)
+    private async Task SplitAsync(RawRecord[] records, CancellationToken stopOrRevoke)
     {
-        await ProcessAsync(records[..(records.Length / 2)], leaving).ConfigureAwait(false);
-        await ProcessAsync(records[(records.Length / 2)..], leaving).ConfigureAwait(false);
+        await ProcessAsync(records[..(records.Length / 2)], stopOrRevoke).ConfigureAwait(false);
+        await ProcessAsync(records[(records.Length / 2)..], stopOrRevoke).ConfigureAwait(false);
     }
 
-    private async Task RetryAsync(RawRecord record, HandlerFailure failure, CancellationToken leaving)
+    private async Task RetryAsync(RawRecord record, HandlerFailure failure, CancellationToken stopOrRevoke)
     {
-        await worker.InsistAsync(record, failure, leaving).ConfigureAwait(false);
+        await worker.RetryAsync(record, failure, stopOrRevoke).ConfigureAwait(false);
         Consumer.Acknowledge(record);
     }
 
     /// <summary>Makes one attempt at several records, and acknowledges them if it succeeds.</summary>
     /// <returns>The exception of the handler or a deserializer; null on success.</returns>
-    private async Task<Exception?> TryAsync(IReadOnlyList<RawRecord> batch, CancellationToken leaving)
+    private async Task<Exception?> TryAsync(IReadOnlyList<RawRecord> batch, CancellationToken stopOrRevoke)
     {
-        await turn.WaitAsync(leaving).ConfigureAwait(false);
-        worker.Status.Begins(batch[0]);
+        await handlerLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
+        worker.Status.BeginProcessing(batch[0]);
         try
         {
             var typed = new ConsumedRecord<TKey, TValue>[batch.Count];
             for (var i = 0; i < typed.Length; i++) typed[i] = await worker.DeserializeAsync(batch[i]).ConfigureAwait(false);
-            await worker.Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.OutOfTime).ConfigureAwait(false);
+            await worker.Telemetry.ProcessBatchAsync(HandleInScopeAsync, typed, worker.ShutdownTimeout).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (worker.OutOfTime.IsCancellationRequested)
+        catch (OperationCanceledException) when (worker.ShutdownTimeout.IsCancellationRequested)
         {
             throw;
         }
@@ -146,8 +146,8 @@ internal sealed class BatchWorker<TKey, TValue>(
         }
         finally
         {
-            worker.Status.Ends(batch[0]);
-            turn.Release();
+            worker.Status.EndProcessing(batch[0]);
+            handlerLock.Release();
         }
 
         foreach (var record in batch) Consumer.Acknowledge(record);

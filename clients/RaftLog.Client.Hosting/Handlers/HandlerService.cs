@@ -15,12 +15,12 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     where THandler : class
 {
     /// <summary>The grace period after the shutdown timeout, for handlers to observe cancellation and offsets to be committed.</summary>
-    private static readonly TimeSpan LastWordsTimeMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DeliveryTimeMax = TimeSpan.FromSeconds(30);
 
     private readonly CancellationTokenSource _stopping = new();
-    private readonly CancellationTokenSource _outOfTime = new();
-    private readonly SemaphoreSlim _batchTurn = new(1);
+    private readonly CancellationTokenSource _shutdownTimeout = new();
+    private readonly SemaphoreSlim _batchLock = new(1);
     private Consumer<byte[], byte[]>? _consumer;
     private BatchWorker<TKey, TValue>? _batchWorker;
     private RecordWorker<TKey, TValue>? _worker;
@@ -49,7 +49,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             if (Batching is not null && options.Processing != new ProcessingOptions())
                 throw new ArgumentException("Processing does not apply to a batch handler, which gets one batch at a time. Remove the setting.");
             status.StuckAfter = options.StuckAfter;
-            var outOfTime = _outOfTime.Token;
+            var shutdownTimeout = _shutdownTimeout.Token;
             _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
             {
                 GroupId = options.GroupId,
@@ -57,8 +57,8 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 StartAt = options.StartAt,
                 Isolation = options.Isolation,
                 AckMode = Transactions is not null ? AckMode.Manual : Batching is not null ? AckMode.Explicit : AckMode.OnNext,
-                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, outOfTime) ?? _batchWorker?.SettleAsync(change) ?? ValueTask.CompletedTask,
-                OnPartitionsLost = (change, _) => _batchWorker?.SettleAsync(change) ?? ValueTask.CompletedTask,
+                OnPartitionsRevoked = (change, _) => _committer?.DrainAsync(change, shutdownTimeout) ?? _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
+                OnPartitionsLost = (change, _) => _batchWorker?.WaitForRecoveriesAsync(change) ?? ValueTask.CompletedTask,
                 ProcessingTimeMax = options.HandoverTimeMax,
                 SessionTimeout = options.SessionTimeout,
                 AlterGroup = static group => group with { IsHosted = true },
@@ -82,10 +82,10 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 Telemetry = new ConsumerTelemetry(client.Options, options.GroupId),
                 Time = Time,
                 Log = log,
-                Turn = Batching is null ? null : _batchTurn,
-                OutOfTime = outOfTime,
+                HandlerLock = Batching is null ? null : _batchLock,
+                ShutdownTimeout = shutdownTimeout,
             };
-            if (Batching is not null) _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchTurn);
+            if (Batching is not null) _batchWorker = new BatchWorker<TKey, TValue>(_worker, Batching.Call, _batchLock);
         }
         catch (ArgumentException e)
         {
@@ -129,13 +129,13 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
         if (_running is not { } running) return;
         await running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (running.IsCompleted) return;
-        await _outOfTime.CancelAsync().ConfigureAwait(false);
-        await running.WaitAsync(LastWordsTimeMax, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _shutdownTimeout.CancelAsync().ConfigureAwait(false);
+        await running.WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (running.IsCompleted) return;
 
         // The handler ignores its cancellation token. Leave the group anyway to release the partitions.
         HandlerLog.OutOfTime(log, status.Handler);
-        await _consumer!.LeaveAsync().WaitAsync(LastWordsTimeMax, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // started
+        await _consumer!.LeaveAsync().WaitAsync(FinalCleanupTimeout, Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // started
     }
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -144,19 +144,19 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     {
         // An application that fails to start is disposed without being stopped.
         _stopping.Cancel();
-        _outOfTime.Cancel();
+        _shutdownTimeout.Cancel();
 
         // Tokens that were already handed out remain usable.
         _stopping.Dispose();
-        _outOfTime.Dispose();
+        _shutdownTimeout.Dispose();
     }
 
     private async Task RunAsync()
     {
         // StartingAsync has set both fields.
         var (consumer, worker, stopping) = (_consumer!, _worker!, _stopping.Token);
-        var search = new MissingTopicMonitor(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
-        using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.OutOfTime);
+        var topicMonitor = new MissingTopicMonitor(client, status, log).RunAsync(options.Topics, options.DeadLetterTopic, stopping);
+        using var left = CancellationTokenSource.CreateLinkedTokenSource(worker.ShutdownTimeout);
         var committing = _committer?.RunAsync(left.Token) ?? Task.CompletedTask;
         await using (consumer.ConfigureAwait(false))
         {
@@ -170,7 +170,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
                 catch (Exception e) when (!stopping.IsCancellationRequested)
                 {
                     // Error boundary: the client has exhausted its retries, and only this loop can restart consumption.
-                    status.ReadsNothing(e.Message);
+                    status.SetConsumeFailure(e.Message);
                     HandlerLog.CannotRead(log, e, status.Handler);
                     await Task.Delay(client.Options.RetryBackoffMax, Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 }
@@ -183,7 +183,7 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
 
         await left.CancelAsync().ConfigureAwait(false);
         await committing.ConfigureAwait(false);
-        await search.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await topicMonitor.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private OutputCommitter CreateCommitter(ExactlyOnceOptions transactions, Consumer<byte[], byte[]> consumer, DeadLetters? deadLetters)
@@ -194,11 +194,11 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
             TransactionTimeout = transactions.TransactionTimeout,
             Compression = transactions.Compression,
             DeliveryTimeout = DeliveryTimeMax,
-            DisposeTimeout = LastWordsTimeMax,
+            DisposeTimeout = FinalCleanupTimeout,
         };
-        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log) { DeadLetters = deadLetters, PauseMax = options.RetryBackoffMax };
+        var committer = new OutputCommitter(client, consumer.Flow, producer, status, log) { DeadLetters = deadLetters, BackoffMax = options.RetryBackoffMax };
         consumer.OnFinished = committer.Wake;
-        consumer.IsCrowded = () => committer.IsFull;
+        consumer.IsBackpressured = () => committer.IsFull;
         return committer;
     }
 
@@ -207,5 +207,5 @@ internal sealed class HandlerService<[DynamicallyAccessedMembers(DynamicallyAcce
     /// succeeds, even after a restart.
     /// </summary>
     private Producer<byte[], byte[]> CreateProducer(CompressionCodec compression) => client.CreateProducer(
-        new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, Compression = compression, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = LastWordsTimeMax });
+        new ProducerOptions<byte[], byte[]> { Linger = TimeSpan.Zero, Compression = compression, DeliveryTimeout = DeliveryTimeMax, DisposeTimeout = FinalCleanupTimeout });
 }

@@ -8,7 +8,7 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// <summary>Reports missing topics that a handler needs. The consumer itself waits for them silently.</summary>
 internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus status, ILogger log)
 {
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(5);
 
     private TimeProvider Time => client.Options.TimeProvider;
 
@@ -27,30 +27,30 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
         while (true)
         {
             await FindAsync(topic, ct).ConfigureAwait(false);
-            await Task.Delay(PauseMax, Time, ct).ConfigureAwait(false);
+            await Task.Delay(BackoffMax, Time, ct).ConfigureAwait(false);
         }
     }
 
     private async Task FindAsync(string topic, CancellationToken ct)
     {
-        if (await IsThereSoonAsync(topic, ct).ConfigureAwait(false)) return;
+        if (await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false)) return;
         HandlerLog.NoTopic(log, status.Handler, topic);
-        status.Lacks(topic);
-        var pauses = new Backoff(client.Options.RetryBackoff, PauseMax);
-        do await Task.Delay(pauses.Next(), Time, ct).ConfigureAwait(false);
+        status.SetTopicMissing(topic);
+        var backoff = new Backoff(client.Options.RetryBackoff, BackoffMax);
+        do await Task.Delay(backoff.Next(), Time, ct).ConfigureAwait(false);
         while (await IsMissingAsync(topic, ct).ConfigureAwait(false) != false);
-        status.Finds(topic);
+        status.ClearTopicMissing(topic);
     }
 
     private async Task FindDeadLettersAsync(string topic, CancellationToken ct)
     {
-        if (!await IsThereSoonAsync(topic, ct).ConfigureAwait(false)) HandlerLog.NoDeadLetterTopic(log, status.Handler, topic);
+        if (!await ExistsAfterPropagationAsync(topic, ct).ConfigureAwait(false)) HandlerLog.NoDeadLetterTopic(log, status.Handler, topic);
     }
 
     /// <summary>Returns false if brokers keep reporting the topic as unknown. A new topic may not have propagated to all brokers yet.</summary>
-    private async Task<bool> IsThereSoonAsync(string topic, CancellationToken ct)
+    private async Task<bool> ExistsAfterPropagationAsync(string topic, CancellationToken ct)
     {
-        var pauses = new Backoff(client.Options.RetryBackoff, client.Options.RetryBackoffMax);
+        var backoff = new Backoff(client.Options.RetryBackoff, client.Options.RetryBackoffMax);
         long? missingSince = null;
         while (true)
         {
@@ -60,11 +60,11 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
                     return true;
                 case true:
                     missingSince ??= Time.GetTimestamp();
-                    if (Time.GetElapsedTime(missingSince.Value) > client.Calls.LookTimeout) return false;
+                    if (Time.GetElapsedTime(missingSince.Value) > client.Calls.ProbeTimeout) return false;
                     break;
             }
 
-            await Task.Delay(pauses.Next(), Time, ct).ConfigureAwait(false);
+            await Task.Delay(backoff.Next(), Time, ct).ConfigureAwait(false);
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class MissingTopicMonitor(RaftLogClient client, HandlerStatus st
     {
         try
         {
-            return (await client.Metadata.AskForAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Code == ErrorCode.UnknownTopicOrPartition;
+            return (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false)).Code == ErrorCode.UnknownTopicOrPartition;
         }
         catch (CallFailedException)
         {

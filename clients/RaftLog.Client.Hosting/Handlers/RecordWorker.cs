@@ -14,7 +14,7 @@ namespace RaftLog.Client.Hosting.Handlers;
 /// </summary>
 internal sealed class RecordWorker<TKey, TValue>
 {
-    private volatile bool _hasRead;
+    private volatile bool _hasDeserialized;
     private int _unreadable;
 
     internal required Consumer<byte[], byte[]> Consumer { get; init; }
@@ -45,10 +45,10 @@ internal sealed class RecordWorker<TKey, TValue>
     internal required ILogger Log { get; init; }
 
     /// <summary>Held during each attempt of a batch handler, which gets one call at a time; null for other handlers.</summary>
-    internal required SemaphoreSlim? Turn { get; init; }
+    internal required SemaphoreSlim? HandlerLock { get; init; }
 
     /// <summary>Cancelled when the application's shutdown timeout expires.</summary>
-    internal required CancellationToken OutOfTime { get; init; }
+    internal required CancellationToken ShutdownTimeout { get; init; }
 
     /// <param name="record">The record.</param>
     /// <param name="stopping">Cancelled when consumption stops, for example at shutdown. Prevents further attempts.</param>
@@ -57,19 +57,19 @@ internal sealed class RecordWorker<TKey, TValue>
     {
         if (Committer is { IsBehind: true })
         {
-            using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
-            await Committer.CatchUpAsync(leaving.Token).ConfigureAwait(false);
+            using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndTokenOf(record));
+            await Committer.CatchUpAsync(stopOrRevoke.Token).ConfigureAwait(false);
         }
 
         if (await TryAsync(record, attempt: 1, stopping).ConfigureAwait(false) is { } failure)
-            await InsistAsync(record, failure, stopping).ConfigureAwait(false);
-        Status.Reads();
+            await RetryAsync(record, failure, stopping).ConfigureAwait(false);
+        Status.ClearConsumeFailure();
     }
 
     /// <summary>Continues after a failed first attempt, until the record is done.</summary>
-    internal async Task InsistAsync(ConsumedRecord<byte[], byte[]> record, HandlerFailure failure, CancellationToken stopping)
+    internal async Task RetryAsync(ConsumedRecord<byte[], byte[]> record, HandlerFailure failure, CancellationToken stopping)
     {
-        using var leaving = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndingOf(record));
+        using var stopOrRevoke = CancellationTokenSource.CreateLinkedTokenSource(stopping, Consumer.EndTokenOf(record));
         var partition = new TopicPartition(record.Topic, record.Partition);
 
         // Each rule counts its own failures, so that an outage does not use up the attempts for other exceptions.
@@ -91,24 +91,24 @@ internal sealed class RecordWorker<TKey, TValue>
                         // fault.
                         Scopes.CreateScope().Dispose();
                         if (rule.FinalAction == FinalAction.Skip) Skip(record, failure.Reason, attempt);
-                        else await BuryAsync(record, failure.Reason, attempt, leaving.Token).ConfigureAwait(false);
+                        else await DeadLetterAsync(record, failure.Reason, attempt, stopOrRevoke.Token).ConfigureAwait(false);
                         return;
                     }
 
-                    Status.Waits(partition, record.Offset, givesUp
+                    Status.SetStalled(partition, record.Offset, givesUp
                         ? $"cannot be deserialized, like every record before it. Check the handler's types and deserializers. {failure.Reason.Message}"
                         : $"failed {attempt} times: {failure.Reason.Message}");
                 }
 
                 HandlerLog.TriesAgain(Log, failure.Reason, Status.Handler, partition, record.Offset, attempt);
-                await Task.Delay(retry.Pauses.Next(), Time, leaving.Token).ConfigureAwait(false);
-                if (await TryAsync(record, attempt + 1, leaving.Token).ConfigureAwait(false) is not { } next) return;
+                await Task.Delay(retry.Pauses.Next(), Time, stopOrRevoke.Token).ConfigureAwait(false);
+                if (await TryAsync(record, attempt + 1, stopOrRevoke.Token).ConfigureAwait(false) is not { } next) return;
                 failure = next;
             }
         }
         finally
         {
-            Status.Goes(partition, record.Offset);
+            Status.ClearStalled(partition, record.Offset);
         }
     }
 
@@ -133,13 +133,13 @@ internal sealed class RecordWorker<TKey, TValue>
             }
         }
 
-        return failure.IsFormat ? RetryRule.Unreadable : RetryRule.Default;
+        return failure.IsDeserialization ? RetryRule.Unreadable : RetryRule.Default;
     }
 
     /// <summary>
     /// Returns false once UnreadableMax is exceeded and no record has deserialized yet. A wrong type would otherwise discard the whole topic.
     /// </summary>
-    private bool MayGiveUp(HandlerFailure failure) => !failure.IsFormat || _hasRead || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
+    private bool MayGiveUp(HandlerFailure failure) => !failure.IsDeserialization || _hasDeserialized || Interlocked.Increment(ref _unreadable) <= Options.UnreadableMax;
 
     private void Skip(in ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt)
     {
@@ -147,7 +147,7 @@ internal sealed class RecordWorker<TKey, TValue>
         HandlerLog.Skipped(Log, reason, Status.Handler, new TopicPartition(record.Topic, record.Partition), record.Offset, attempt);
     }
 
-    private async Task BuryAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken leaving)
+    private async Task DeadLetterAsync(ConsumedRecord<byte[], byte[]> record, Exception reason, int attempt, CancellationToken stopOrRevoke)
     {
         var partition = new TopicPartition(record.Topic, record.Partition);
         if (Committer is not null)
@@ -157,51 +157,51 @@ internal sealed class RecordWorker<TKey, TValue>
             return;
         }
 
-        var pauses = new Backoff(Options.RetryBackoff, Options.RetryBackoffMax);
+        var backoff = new Backoff(Options.RetryBackoff, Options.RetryBackoffMax);
         while (true)
         {
             try
             {
-                await DeadLetters!.WriteAsync(record, reason, attempt, OutOfTime).ConfigureAwait(false); // checked by the caller
+                await DeadLetters!.WriteAsync(record, reason, attempt, ShutdownTimeout).ConfigureAwait(false); // checked by the caller
                 HandlerLog.IsDeadLetter(Log, reason, Status.Handler, partition, record.Offset, attempt, DeadLetters.Topic);
                 return;
             }
             catch (RaftLogException e)
             {
-                Status.Waits(partition, record.Offset, $"cannot be written to {DeadLetters!.Topic}: {e.Message}");
+                Status.SetStalled(partition, record.Offset, $"cannot be written to {DeadLetters!.Topic}: {e.Message}");
                 HandlerLog.CannotBury(Log, e, Status.Handler, partition, record.Offset, DeadLetters.Topic);
-                await Task.Delay(pauses.Next(), Time, leaving).ConfigureAwait(false);
+                await Task.Delay(backoff.Next(), Time, stopOrRevoke).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>Makes one attempt. The token cancels only the wait for <see cref="Turn"/>.</summary>
+    /// <summary>Makes one attempt. The token cancels only the wait for <see cref="HandlerLock"/>.</summary>
     /// <returns>Null on success.</returns>
-    internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken leaving)
+    internal async ValueTask<HandlerFailure?> TryAsync(ConsumedRecord<byte[], byte[]> record, int attempt, CancellationToken stopOrRevoke)
     {
-        if (Turn is not null) await Turn.WaitAsync(leaving).ConfigureAwait(false);
-        var isRead = false;
-        Status.Begins(record);
+        if (HandlerLock is not null) await HandlerLock.WaitAsync(stopOrRevoke).ConfigureAwait(false);
+        var isDeserialized = false;
+        Status.BeginProcessing(record);
         try
         {
             var typed = await DeserializeAsync(record).ConfigureAwait(false);
-            isRead = true;
-            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, OutOfTime).ConfigureAwait(false);
+            isDeserialized = true;
+            await Telemetry.ProcessAsync((read, ct) => HandleInScopeAsync(record, read, attempt, ct), typed, ShutdownTimeout).ConfigureAwait(false);
             return null;
         }
-        catch (OperationCanceledException) when (OutOfTime.IsCancellationRequested)
+        catch (OperationCanceledException) when (ShutdownTimeout.IsCancellationRequested)
         {
             throw;
         }
         catch (Exception e)
         {
             // Error boundary: any application exception counts as a failure of this record.
-            return new HandlerFailure(e, IsFormat: !isRead && !Outage.IsBehind(e));
+            return new HandlerFailure(e, IsDeserialization: !isDeserialized && !TransientFailure.IsCauseOf(e));
         }
         finally
         {
-            Status.Ends(record);
-            Turn?.Release();
+            Status.EndProcessing(record);
+            HandlerLock?.Release();
         }
     }
 
@@ -221,8 +221,8 @@ internal sealed class RecordWorker<TKey, TValue>
 
     internal async ValueTask<ConsumedRecord<TKey, TValue>> DeserializeAsync(ConsumedRecord<byte[], byte[]> record)
     {
-        var typed = await RawRecords.DeserializeAsync(record, Keys, Values, OutOfTime).ConfigureAwait(false);
-        if (!record.IsTombstone) _hasRead = true; // a tombstone's value fits any type
+        var typed = await RawRecords.DeserializeAsync(record, Keys, Values, ShutdownTimeout).ConfigureAwait(false);
+        if (!record.IsTombstone) _hasDeserialized = true; // a tombstone's value fits any type
         return typed;
     }
 }

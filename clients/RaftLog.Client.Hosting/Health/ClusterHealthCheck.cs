@@ -16,12 +16,12 @@ internal sealed class ClusterHealthCheck(RaftLogClient client, IEnumerable<Handl
             return new HealthCheckResult(context.Registration.FailureStatus, e.Message);
         }
 
-        string[] troubles = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
-        string[] doubts = [.. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>()];
-        if (troubles.Length + doubts.Length == 0) return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
+        string[] failures = [.. handlers.Select(static h => h.Describe()).OfType<string>()];
+        string[] warnings = [.. handlers.SelectMany(static h => new[] { h.DescribeMissing(), h.DescribeSlow() }).OfType<string>()];
+        if (failures.Length + warnings.Length == 0) return HealthCheckResult.Healthy($"Cluster {client.ClusterId} is reachable.");
 
         // A slow record or a missing topic may be harmless and does not stop other records, so report only Degraded.
-        var status = troubles.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;
-        return new HealthCheckResult(status, string.Join('\n', [.. troubles, .. doubts]));
+        var status = failures.Length > 0 ? context.Registration.FailureStatus : HealthStatus.Degraded;
+        return new HealthCheckResult(status, string.Join('\n', [.. failures, .. warnings]));
     }
 }

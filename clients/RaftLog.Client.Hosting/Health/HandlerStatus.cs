@@ -7,11 +7,11 @@ namespace RaftLog.Client.Hosting.Health;
 /// <param name="client">The client for the handler's cluster.</param>
 internal sealed class HandlerStatus(string handler, RaftLogClient client)
 {
-    private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _waiting = new();
+    private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), string> _stalled = new();
     private readonly ConcurrentDictionary<(TopicPartition Partition, long Offset), long> _begun = new();
     private readonly ConcurrentDictionary<string, bool> _missing = new();
-    private volatile ConsumeFailure? _silence;
-    private volatile string? _uncommitted;
+    private volatile ConsumeFailure? _consumeFailure;
+    private volatile string? _commitFailure;
 
     internal string Handler => handler;
 
@@ -19,51 +19,51 @@ internal sealed class HandlerStatus(string handler, RaftLogClient client)
     internal TimeSpan StuckAfter { get; set; } = TimeSpan.MaxValue;
 
     /// <summary>Records the start of an attempt.</summary>
-    internal void Begins(in ConsumedRecord<byte[], byte[]> record) =>
+    internal void BeginProcessing(in ConsumedRecord<byte[], byte[]> record) =>
         _begun[KeyOf(record)] = client.Options.TimeProvider.GetTimestamp();
 
     /// <summary>Records the end of an attempt.</summary>
-    internal void Ends(in ConsumedRecord<byte[], byte[]> record) => _begun.TryRemove(KeyOf(record), out _);
+    internal void EndProcessing(in ConsumedRecord<byte[], byte[]> record) => _begun.TryRemove(KeyOf(record), out _);
 
     /// <summary>Marks a record as blocking later records until an operator intervenes.</summary>
-    internal void Waits(TopicPartition partition, long offset, string reason) => _waiting[(partition, offset)] = reason;
+    internal void SetStalled(TopicPartition partition, long offset, string reason) => _stalled[(partition, offset)] = reason;
 
     /// <summary>Clears a record's blocking mark, because it was processed or its partition was released.</summary>
-    internal void Goes(TopicPartition partition, long offset) => _waiting.TryRemove((partition, offset), out _);
+    internal void ClearStalled(TopicPartition partition, long offset) => _stalled.TryRemove((partition, offset), out _);
 
     /// <summary>Records that consumption failed after the client's retries. The caller restarts it.</summary>
-    internal void ReadsNothing(string reason) => _silence = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
+    internal void SetConsumeFailure(string reason) => _consumeFailure = new ConsumeFailure(reason, client.Options.TimeProvider.GetTimestamp());
 
     /// <summary>Records why transactions keep failing; null clears the failure.</summary>
-    internal void CannotCommit(string? reason) => _uncommitted = reason;
+    internal void SetCommitFailure(string? reason) => _commitFailure = reason;
 
     /// <summary>Marks a subscribed topic as missing.</summary>
-    internal void Lacks(string topic) => _missing[topic] = true;
+    internal void SetTopicMissing(string topic) => _missing[topic] = true;
 
     /// <summary>Marks a topic as no longer missing.</summary>
-    internal void Finds(string topic) => _missing.TryRemove(topic, out _);
+    internal void ClearTopicMissing(string topic) => _missing.TryRemove(topic, out _);
 
     /// <summary>Clears the consumption failure, because a record has arrived.</summary>
-    internal void Reads()
+    internal void ClearConsumeFailure()
     {
-        if (_silence is not null) _silence = null;
+        if (_consumeFailure is not null) _consumeFailure = null;
     }
 
     /// <summary>Describes the current problem, or returns null if there is none.</summary>
     internal string? Describe()
     {
-        foreach (var ((partition, offset), reason) in _waiting)
+        foreach (var ((partition, offset), reason) in _stalled)
         {
-            var others = _waiting.Count > 1 ? $" (and {_waiting.Count - 1} others)" : "";
+            var others = _stalled.Count > 1 ? $" (and {_stalled.Count - 1} others)" : "";
             return $"{handler}: {partition} is stalled at offset {offset}{others}, which {reason}";
         }
 
-        if (_uncommitted is { } failure) return $"{handler}: commits are failing. {failure}";
+        if (_commitFailure is { } failure) return $"{handler}: commits are failing. {failure}";
 
         // Ignore an old failure: if it had persisted, the client would have reported it again by now.
         var options = client.Options;
-        return _silence is { } silence && options.TimeProvider.GetElapsedTime(silence.Since) < (options.CallTimeout + options.RetryBackoffMax) * 2
-            ? $"{handler}: consuming failed. {silence.Reason}"
+        return _consumeFailure is { } consumeFailure && options.TimeProvider.GetElapsedTime(consumeFailure.Since) < (options.CallTimeout + options.RetryBackoffMax) * 2
+            ? $"{handler}: consuming failed. {consumeFailure.Reason}"
             : null;
     }
 

@@ -16,7 +16,7 @@ internal sealed class AclAdmin(AdminCalls calls)
             PermissionType = (sbyte)filter.Permission,
         };
         var response = await calls.ReadAnyAsync<DescribeAclsRequest, DescribeAclsResponse>(
-            calls.Begin("Listing ACLs"), request, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct).ConfigureAwait(false);
+            calls.NewDeadline("Listing ACLs"), request, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct).ConfigureAwait(false);
         return
             response.Resources.SelectMany(static r => r.Acls, static (resource, acl) =>
                 new AclRule(acl.Principal, (AclOperation)acl.Operation, (AclResource)resource.ResourceType, resource.ResourceName)
@@ -28,8 +28,8 @@ internal sealed class AclAdmin(AdminCalls calls)
             .ThenBy(static r => r.Host, StringComparer.Ordinal);
     }
 
-    internal Task CreateAsync(IEnumerable<AclRule> rules, CancellationToken ct) => calls.AskAnyAsync<CreateAclsRequest, CreateAclsResponse>(
-        calls.Begin("Creating ACLs"),
+    internal Task CreateAsync(IEnumerable<AclRule> rules, CancellationToken ct) => calls.RequestAnyAsync<CreateAclsRequest, CreateAclsResponse>(
+        calls.NewDeadline("Creating ACLs"),
         new CreateAclsRequest
         {
             Creations =
@@ -49,8 +49,8 @@ internal sealed class AclAdmin(AdminCalls calls)
         static (response, _) => AdminCalls.FirstProblem(response.Results.Select(static r => (r.ErrorCode, r.ErrorMessage))),
         ct);
 
-    internal Task DeleteAsync(IEnumerable<AclFilter> filters, CancellationToken ct) => calls.AskAnyAsync<DeleteAclsRequest, DeleteAclsResponse>(
-        calls.Begin("Deleting ACLs"),
+    internal Task DeleteAsync(IEnumerable<AclFilter> filters, CancellationToken ct) => calls.RequestAnyAsync<DeleteAclsRequest, DeleteAclsResponse>(
+        calls.NewDeadline("Deleting ACLs"),
         new DeleteAclsRequest
         {
             Filters =

@@ -30,37 +30,37 @@ internal sealed class AdminCalls(RaftLogClient client)
     internal static DateTimeOffset? TimeOf(long ms) =>
         ms < 0 || ms > DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? null : DateTimeOffset.FromUnixTimeMilliseconds(ms);
 
-    internal RetryDeadline Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
+    internal RetryDeadline NewDeadline(string operation) => new(operation, client.Options.CallTimeout, client.Options);
 
     /// <summary>Sends a request to any broker.</summary>
     /// <param name="retryDeadline">The retry deadline.</param>
     /// <param name="request">The request.</param>
-    /// <param name="judge">Returns a response's error, or null. Its second argument is true if an earlier attempt may have taken effect.</param>
+    /// <param name="findProblem">Returns a response's error, or null. Its second argument is true if an earlier attempt may have taken effect.</param>
     /// <param name="ct">Cancels the wait.</param>
-    internal async Task AskAnyAsync<TRequest, TResponse>(
-        RetryDeadline retryDeadline, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
+    internal async Task RequestAnyAsync<TRequest, TResponse>(
+        RetryDeadline retryDeadline, TRequest request, Func<TResponse, bool, Problem?> findProblem, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var mayBeDone = false;
+        var mayHaveSucceeded = false;
         while (true)
         {
             Problem? problem = null;
-            foreach (var broker in client.Calls.Any(client.Metadata.View))
+            foreach (var broker in client.Calls.Candidates(client.Metadata.View))
             {
                 try
                 {
-                    using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                    problem = judge(answer.Body, mayBeDone);
+                    using var response = await client.Calls
+                        .RequestAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+                    problem = findProblem(response.Body, mayHaveSucceeded);
                     if (problem is null) return;
-                    mayBeDone |= problem.Code == ErrorCode.RequestTimedOut;
+                    mayHaveSucceeded |= problem.Code == ErrorCode.RequestTimedOut;
                     break;
                 }
                 catch (CallFailedException e)
                 {
                     problem = Problem.OfBrokers(problem, e.Problem);
-                    mayBeDone |= e.MayHaveArrived;
+                    mayHaveSucceeded |= e.MayHaveArrived;
                     if (!retryDeadline.HasTime) break;
                 }
             }
@@ -68,47 +68,47 @@ internal sealed class AdminCalls(RaftLogClient client)
             // An unknown topic is normally retriable because it may be about to appear, but admin calls fail immediately.
             Invariant.Check(problem is not null);
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
     /// <summary>
     /// Returns a successful response from any broker. The response must have no bytes fields, because its frame is already released.
     /// </summary>
-    internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(RetryDeadline retryDeadline, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
+    internal async Task<TResponse> ReadAnyAsync<TRequest, TResponse>(RetryDeadline retryDeadline, TRequest request, Func<TResponse, Problem?> findProblem, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         TResponse? last = null;
-        await AskAnyAsync<TRequest, TResponse>(retryDeadline, request, (response, _) => judge(last = response), ct).ConfigureAwait(false);
+        await RequestAnyAsync<TRequest, TResponse>(retryDeadline, request, (response, _) => findProblem(last = response), ct).ConfigureAwait(false);
         return last!; // set on success
     }
 
     /// <summary>Like <see cref="ReadAnyAsync"/>, for a specific broker.</summary>
     internal async Task<TResponse> ReadBrokerAsync<TRequest, TResponse>(
-        string what, int broker, TRequest request, Func<TResponse, Problem?> judge, CancellationToken ct)
+        string operation, int broker, TRequest request, Func<TResponse, Problem?> findProblem, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var retryDeadline = Begin(what);
+        var retryDeadline = NewDeadline(operation);
         for (var isFirst = true; ; isFirst = false)
         {
             Problem? problem;
             try
             {
-                if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.AskAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+                if (!isFirst || !client.Metadata.View.Brokers.ContainsKey(broker)) await client.Metadata.RequestAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
                 if (!client.Metadata.View.Brokers.TryGetValue(broker, out var address))
                 {
                     // A broker that has just joined takes a moment to appear in other brokers' metadata.
                     problem = new Problem(ErrorCode.BrokerNotAvailable, Detail: $"The cluster has no running broker {broker}.");
-                    if (retryDeadline.Elapsed > client.Calls.LookTimeout) throw retryDeadline.Failure(problem);
+                    if (retryDeadline.Elapsed > client.Calls.ProbeTimeout) throw retryDeadline.Failure(problem);
                 }
                 else
                 {
-                    using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(address, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                    problem = judge(answer.Body);
-                    if (problem is null) return answer.Body;
+                    using var response = await client.Calls
+                        .RequestAsync<TRequest, TResponse>(address, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+                    problem = findProblem(response.Body);
+                    if (problem is null) return response.Body;
                     if (!problem.IsRetriable) throw retryDeadline.Failure(problem with { Where = address.ToString() });
                 }
             }
@@ -118,37 +118,37 @@ internal sealed class AdminCalls(RaftLogClient client)
                 if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
             }
 
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
     /// <summary>Sends a request to a group or transaction coordinator.</summary>
-    /// <inheritdoc cref="AskAnyAsync"/>
-    internal async Task AskCoordinatorAsync<TRequest, TResponse>(
-        RetryDeadline retryDeadline, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> judge, CancellationToken ct)
+    /// <inheritdoc cref="RequestAnyAsync"/>
+    internal async Task RequestCoordinatorAsync<TRequest, TResponse>(
+        RetryDeadline retryDeadline, Coordinator coordinator, TRequest request, Func<TResponse, bool, Problem?> findProblem, CancellationToken ct)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var mayBeDone = false;
+        var mayHaveSucceeded = false;
         while (true)
         {
             Problem? problem;
             try
             {
-                using var answer = await coordinator
-                    .AskAsync<TRequest, TResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                problem = judge(answer.Body, mayBeDone);
+                using var response = await coordinator
+                    .RequestAsync<TRequest, TResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+                problem = findProblem(response.Body, mayHaveSucceeded);
                 if (problem is null) return;
-                coordinator.Judge(problem.Code);
+                coordinator.InvalidateOnError(problem.Code);
             }
             catch (CallFailedException e)
             {
                 problem = e.Problem;
-                mayBeDone |= e.MayHaveArrived;
+                mayHaveSucceeded |= e.MayHaveArrived;
             }
 
             if (!problem.IsRetriable || problem.Code == ErrorCode.UnknownTopicOrPartition) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
@@ -164,12 +164,12 @@ internal sealed class AdminCalls(RaftLogClient client)
             Problem? problem = null;
             try
             {
-                await client.Metadata.AskAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+                await client.Metadata.RequestAsync([], mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
                 foreach (var broker in client.Metadata.View.Brokers.Values)
                 {
-                    using var answer = await client.Calls
-                        .AskAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                    var (code, rows) = read(answer.Body);
+                    using var response = await client.Calls
+                        .RequestAsync<TRequest, TResponse>(broker, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+                    var (code, rows) = read(response.Body);
                     problem ??= ProblemOf(code);
                     found.AddRange(rows);
                 }
@@ -182,7 +182,7 @@ internal sealed class AdminCalls(RaftLogClient client)
             // Deduplicate, because a coordinator may move to another broker between two responses.
             if (problem is null) return [.. found.DistinctBy(idOf).OrderBy(idOf, StringComparer.Ordinal)];
             if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

@@ -9,16 +9,16 @@ internal sealed class ClusterAdmin(AdminCalls calls)
 
     internal async Task<ClusterDescription> DescribeAsync(CancellationToken ct)
     {
-        var retryDeadline = calls.Begin("Describing the cluster");
+        var retryDeadline = calls.NewDeadline("Describing the cluster");
         DescribeClusterResponse response;
         try
         {
-            response = await AskAsync(withFenced: true).ConfigureAwait(false);
+            response = await RequestAsync(withFenced: true).ConfigureAwait(false);
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.InvalidRequest)
         {
             // The broker's API version lacks IncludeFencedBrokers (KIP-1073).
-            response = await AskAsync(withFenced: false).ConfigureAwait(false);
+            response = await RequestAsync(withFenced: false).ConfigureAwait(false);
         }
 
         return new ClusterDescription
@@ -32,7 +32,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
             ],
         };
 
-        Task<DescribeClusterResponse> AskAsync(bool withFenced) => calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
+        Task<DescribeClusterResponse> RequestAsync(bool withFenced) => calls.ReadAnyAsync<DescribeClusterRequest, DescribeClusterResponse>(
             retryDeadline, new DescribeClusterRequest { IncludeFencedBrokers = withFenced }, static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct);
     }
 
@@ -50,7 +50,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
     internal async Task<List<ApiDescription>> DescribeApisAsync(int broker, CancellationToken ct)
     {
         var response = await calls.ReadBrokerAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            $"Listing the API versions of broker {broker}", broker, OfferedVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
+            $"Listing the API versions of broker {broker}", broker, BrokerApiVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
         return
         [
             .. response.ApiKeys.OrderBy(static a => a.ApiKey).Select(static a => new ApiDescription
@@ -58,16 +58,16 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         ];
     }
 
-    internal Task UnregisterAsync(int broker, CancellationToken ct) => calls.AskAnyAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
-        calls.Begin($"Unregistering broker {broker}"),
+    internal Task UnregisterAsync(int broker, CancellationToken ct) => calls.RequestAnyAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+        calls.NewDeadline($"Unregistering broker {broker}"),
         new UnregisterBrokerRequest { BrokerId = broker },
-        static (r, mayBeDone) => r.ErrorCode == ErrorCode.BrokerIdNotRegistered && mayBeDone ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.BrokerIdNotRegistered && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
         ct);
 
     internal async Task<QuorumDescription> DescribeQuorumAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
-            calls.Begin("Describing the metadata quorum"),
+            calls.NewDeadline("Describing the metadata quorum"),
             new DescribeQuorumRequest { Topics = [new() { TopicName = MetadataTopic, Partitions = [new() { PartitionIndex = 0 }] }] },
             static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage) ?? AdminCalls.ProblemOf(r.Topics[0].Partitions[0].ErrorCode, r.Topics[0].Partitions[0].ErrorMessage),
             ct).ConfigureAwait(false);
@@ -82,8 +82,8 @@ internal sealed class ClusterAdmin(AdminCalls calls)
         };
     }
 
-    internal Task AddVoterAsync(NewVoter voter, CancellationToken ct) => calls.AskAnyAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-        calls.Begin($"Adding voter {voter.Id}"),
+    internal Task AddVoterAsync(NewVoter voter, CancellationToken ct) => calls.RequestAnyAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+        calls.NewDeadline($"Adding voter {voter.Id}"),
         new AddRaftVoterRequest
         {
             ClusterId = null,
@@ -92,19 +92,19 @@ internal sealed class ClusterAdmin(AdminCalls calls)
             VoterDirectoryId = voter.DirectoryId,
             Listeners = [.. voter.Listeners.Select(static l => new AddRaftVoterRequest.Listener { Name = l.Key, Host = l.Value.Host, Port = (ushort)l.Value.Port })],
         },
-        static (r, mayBeDone) => r.ErrorCode == ErrorCode.DuplicateVoter && mayBeDone ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.DuplicateVoter && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
         ct);
 
-    internal Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct) => calls.AskAnyAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-        calls.Begin($"Removing voter {voter}"),
+    internal Task RemoveVoterAsync(int voter, Guid directoryId, CancellationToken ct) => calls.RequestAnyAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+        calls.NewDeadline($"Removing voter {voter}"),
         new RemoveRaftVoterRequest { ClusterId = null, VoterId = voter, VoterDirectoryId = directoryId },
-        static (r, mayBeDone) => r.ErrorCode == ErrorCode.VoterNotFound && mayBeDone ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
+        static (r, mayHaveSucceeded) => r.ErrorCode == ErrorCode.VoterNotFound && mayHaveSucceeded ? null : AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
         ct);
 
     internal async Task<Dictionary<string, FeatureDescription>> DescribeFeaturesAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<ApiVersionsRequest, ApiVersionsResponse>(
-            calls.Begin("Describing features"), OfferedVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
+            calls.NewDeadline("Describing features"), BrokerApiVersions.NewRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode), ct).ConfigureAwait(false);
         var features = new Dictionary<string, FeatureDescription>();
         foreach (var feature in response.SupportedFeatures) features[feature.Name] = new FeatureDescription { LevelMin = feature.MinVersion, LevelMax = feature.MaxVersion };
         foreach (var feature in response.FinalizedFeatures)
@@ -114,7 +114,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
 
     internal async Task UpgradeFeaturesAsync(IReadOnlyDictionary<string, short> levels, bool validateOnly, CancellationToken ct)
     {
-        var retryDeadline = calls.Begin("Upgrading features");
+        var retryDeadline = calls.NewDeadline("Upgrading features");
 
         // Reject downgrades here, because RaftLog would accept a lower level.
         foreach (var (name, feature) in await DescribeFeaturesAsync(ct).ConfigureAwait(false))
@@ -123,7 +123,7 @@ internal sealed class ClusterAdmin(AdminCalls calls)
                 throw retryDeadline.Failure(new Problem(ErrorCode.InvalidUpdateVersion, Detail: $"Feature {name} is at level {feature.Level}, above {level}."));
         }
 
-        await calls.AskAnyAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
+        await calls.RequestAnyAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
             retryDeadline,
             new UpdateFeaturesRequest
             {

@@ -13,7 +13,7 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     internal async Task<Dictionary<string, ConfigValue>> DescribeTopicAsync(string topic, CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            calls.Begin($"Reading the config of topic {topic}"), RequestFor(TopicResource, topic), Judge, ct).ConfigureAwait(false);
+            calls.NewDeadline($"Reading the config of topic {topic}"), RequestFor(TopicResource, topic), ProblemOf, ct).ConfigureAwait(false);
         return ValuesOf(response, ConfigSource.Topic);
     }
 
@@ -21,22 +21,22 @@ internal sealed class ConfigAdmin(AdminCalls calls)
     {
         var request = RequestFor(BrokerResource, broker.ToString(CultureInfo.InvariantCulture));
         var response = await calls.ReadBrokerAsync<DescribeConfigsRequest, DescribeConfigsResponse>(
-            $"Reading the config of broker {broker}", broker, request, Judge, ct).ConfigureAwait(false);
+            $"Reading the config of broker {broker}", broker, request, ProblemOf, ct).ConfigureAwait(false);
         return ValuesOf(response, ConfigSource.Broker);
     }
 
     internal Task AlterTopicAsync(string topic, IReadOnlyDictionary<string, string?> changes, CancellationToken ct) =>
-        calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-            calls.Begin($"Changing the config of topic {topic}"), RequestFor(TopicResource, topic, changes), static (response, _) => Judge(response), ct);
+        calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+            calls.NewDeadline($"Changing the config of topic {topic}"), RequestFor(TopicResource, topic, changes), static (response, _) => ProblemOf(response), ct);
 
     /// <summary>Sends a per-broker change to that broker, because Apache Kafka validates it there.</summary>
     internal Task AlterBrokerAsync(int? broker, IReadOnlyDictionary<string, string?> changes, CancellationToken ct)
     {
         var request = RequestFor(BrokerResource, broker?.ToString(CultureInfo.InvariantCulture) ?? "", changes);
         return broker is { } id
-            ? calls.ReadBrokerAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>($"Changing the config of broker {id}", id, request, Judge, ct)
-            : calls.AskAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
-                calls.Begin("Changing the config of all brokers"), request, static (response, _) => Judge(response), ct);
+            ? calls.ReadBrokerAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>($"Changing the config of broker {id}", id, request, ProblemOf, ct)
+            : calls.RequestAnyAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                calls.NewDeadline("Changing the config of all brokers"), request, static (response, _) => ProblemOf(response), ct);
     }
 
     private static IncrementalAlterConfigsRequest RequestFor(sbyte type, string resourceName, IReadOnlyDictionary<string, string?> changes)
@@ -51,12 +51,12 @@ internal sealed class ConfigAdmin(AdminCalls calls)
         return new IncrementalAlterConfigsRequest { Resources = [resource] };
     }
 
-    private static Problem? Judge(IncrementalAlterConfigsResponse response) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
+    private static Problem? ProblemOf(IncrementalAlterConfigsResponse response) => AdminCalls.ProblemOf(response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage);
 
     private static DescribeConfigsRequest RequestFor(sbyte resource, string name) =>
         new() { Resources = [new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = resource, ResourceName = name, ConfigurationKeys = null }] };
 
-    private static Problem? Judge(DescribeConfigsResponse response) => AdminCalls.ProblemOf(response.Results[0].ErrorCode, response.Results[0].ErrorMessage);
+    private static Problem? ProblemOf(DescribeConfigsResponse response) => AdminCalls.ProblemOf(response.Results[0].ErrorCode, response.Results[0].ErrorMessage);
 
     private static Dictionary<string, ConfigValue> ValuesOf(DescribeConfigsResponse response, ConfigSource own)
     {

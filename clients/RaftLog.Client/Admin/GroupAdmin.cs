@@ -5,10 +5,10 @@ namespace RaftLog.Client.Admin;
 /// <summary>Implements the consumer group operations of <see cref="AdminClient"/>.</summary>
 internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
 {
-    private const string StopFirst = "Stop the group's consumers first.";
+    private const string StopConsumersRemedy = "Stop the group's consumers first.";
 
     internal Task<List<GroupListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListGroupsRequest, ListGroupsResponse, GroupListing>(
-        calls.Begin("Listing groups"),
+        calls.NewDeadline("Listing groups"),
         new ListGroupsRequest(),
         static response => (response.ErrorCode, response.Groups.Select(static g => new GroupListing { GroupId = g.GroupId, State = g.GroupState, Type = g.GroupType })),
         static g => g.GroupId,
@@ -17,7 +17,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
     /// <summary>Describes a group, trying the consumer protocol (KIP-848) first and then the classic protocol.</summary>
     internal async Task<GroupDescription> DescribeAsync(string groupId, CancellationToken ct)
     {
-        var retryDeadline = calls.Begin($"Describing group {groupId}");
+        var retryDeadline = calls.NewDeadline($"Describing group {groupId}");
         var hasConsumers = true;
         try
         {
@@ -41,20 +41,20 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         }
     }
 
-    internal Task DeleteAsync(string groupId, CancellationToken ct) => calls.AskCoordinatorAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
-        calls.Begin($"Deleting group {groupId}"),
+    internal Task DeleteAsync(string groupId, CancellationToken ct) => calls.RequestCoordinatorAsync<DeleteGroupsRequest, DeleteGroupsResponse>(
+        calls.NewDeadline($"Deleting group {groupId}"),
         new Coordinator(client, groupId),
         new DeleteGroupsRequest { GroupsNames = [groupId] },
-        static (response, mayBeDone) =>
+        static (response, mayHaveSucceeded) =>
         {
             var code = response.Results[0].ErrorCode;
-            return code == ErrorCode.GroupIdNotFound && mayBeDone ? null : AdminCalls.ProblemOf(code, remedy: code == ErrorCode.NonEmptyGroup ? StopFirst : null);
+            return code == ErrorCode.GroupIdNotFound && mayHaveSucceeded ? null : AdminCalls.ProblemOf(code, remedy: code == ErrorCode.NonEmptyGroup ? StopConsumersRemedy : null);
         },
         ct);
 
     internal Task RemoveMembersAsync(string groupId, IEnumerable<GroupMember> members, CancellationToken ct) =>
-        calls.AskCoordinatorAsync<LeaveGroupRequest, LeaveGroupResponse>(
-            calls.Begin($"Removing members of group {groupId}"),
+        calls.RequestCoordinatorAsync<LeaveGroupRequest, LeaveGroupResponse>(
+            calls.NewDeadline($"Removing members of group {groupId}"),
             new Coordinator(client, groupId),
             new LeaveGroupRequest
             {
@@ -65,11 +65,11 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
                     { MemberId = m.InstanceId is null ? m.MemberId : "", GroupInstanceId = m.InstanceId, Reason = "removed by an administrator" }),
                 ],
             },
-            static (response, mayBeDone) =>
+            static (response, mayHaveSucceeded) =>
             {
-                var refused = response.Members.Find(m => m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayBeDone));
-                var code = refused?.ErrorCode ?? response.ErrorCode;
-                var detail = refused is null ? null : $"Member {refused.GroupInstanceId ?? refused.MemberId}: {code.DefaultMessage()}";
+                var rejected = response.Members.Find(m => m.ErrorCode != ErrorCode.None && !(m.ErrorCode == ErrorCode.UnknownMemberId && mayHaveSucceeded));
+                var code = rejected?.ErrorCode ?? response.ErrorCode;
+                var detail = rejected is null ? null : $"Member {rejected.GroupInstanceId ?? rejected.MemberId}: {code.DefaultMessage()}";
                 return AdminCalls.ProblemOf(code, detail, code == ErrorCode.UnknownMemberId ? "Describe the group to list its members." : null);
             },
             ct);
@@ -77,8 +77,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<Dictionary<TopicPartition, long>> ListOffsetsAsync(string groupId, CancellationToken ct)
     {
         var found = new Dictionary<TopicPartition, long>();
-        await calls.AskCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
-            calls.Begin($"Reading the offsets of group {groupId}"),
+        await calls.RequestCoordinatorAsync<OffsetFetchRequest, OffsetFetchResponse>(
+            calls.NewDeadline($"Reading the offsets of group {groupId}"),
             new Coordinator(client, groupId),
             new OffsetFetchRequest { GroupId = groupId, Topics = null },
             (response, _) =>
@@ -113,8 +113,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             });
         }
 
-        return calls.AskCoordinatorAsync<OffsetCommitRequest, OffsetCommitResponse>(
-            calls.Begin($"Changing the offsets of group {groupId}"),
+        return calls.RequestCoordinatorAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            calls.NewDeadline($"Changing the offsets of group {groupId}"),
             new Coordinator(client, groupId),
             request,
             static (response, _) => FirstProblem(response.Topics.SelectMany(static t => t.Partitions.Select(p => (t.Name, p.PartitionIndex, p.ErrorCode)))),
@@ -130,8 +130,8 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
             { Name = topic.Key, Partitions = [.. topic.Select(static p => new OffsetDeleteRequest.Partition { PartitionIndex = p.Partition })] });
         }
 
-        return calls.AskCoordinatorAsync<OffsetDeleteRequest, OffsetDeleteResponse>(
-            calls.Begin($"Deleting offsets of group {groupId}"),
+        return calls.RequestCoordinatorAsync<OffsetDeleteRequest, OffsetDeleteResponse>(
+            calls.NewDeadline($"Deleting offsets of group {groupId}"),
             new Coordinator(client, groupId),
             request,
             static (response, _) => AdminCalls.ProblemOf(response.ErrorCode, remedy: RemedyFor(response.ErrorCode))
@@ -142,7 +142,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
     private async Task<GroupDescription?> DescribeConsumersAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         GroupDescription? found = null;
-        await calls.AskCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
+        await calls.RequestCoordinatorAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(
             retryDeadline,
             new Coordinator(client, groupId),
             new ConsumerGroupDescribeRequest { GroupIds = [groupId] },
@@ -161,7 +161,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
     private async Task<GroupDescription> DescribeClassicAsync(string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         GroupDescription? found = null;
-        await calls.AskCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
+        await calls.RequestCoordinatorAsync<DescribeGroupsRequest, DescribeGroupsResponse>(
             retryDeadline,
             new Coordinator(client, groupId),
             new DescribeGroupsRequest { Groups = [groupId] },
@@ -183,7 +183,7 @@ internal sealed class GroupAdmin(RaftLogClient client, AdminCalls calls)
         AdminCalls.FirstProblem(results.Select(static r => (r.Topic, r.Partition, r.Code, (string?)null)), RemedyFor);
 
     private static string? RemedyFor(ErrorCode code) => code is ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration or ErrorCode.StaleMemberEpoch
-        or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.RebalanceInProgress ? StopFirst : null;
+        or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic or ErrorCode.RebalanceInProgress ? StopConsumersRemedy : null;
 
     private static GroupMember MemberOf(ConsumerGroupDescribeResponse.Member member) => new()
     {

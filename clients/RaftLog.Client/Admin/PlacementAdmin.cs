@@ -6,7 +6,7 @@ internal sealed class PlacementAdmin(AdminCalls calls)
     internal async Task<Dictionary<TopicPartition, Reassignment>> ListAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-            calls.Begin("Listing reassignments"),
+            calls.NewDeadline("Listing reassignments"),
             new ListPartitionReassignmentsRequest { TimeoutMs = calls.TimeoutMs, Topics = null },
             static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage),
             ct).ConfigureAwait(false);
@@ -25,8 +25,8 @@ internal sealed class PlacementAdmin(AdminCalls calls)
 
     internal Task CancelAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) => AlterAsync("Cancelling reassignments", partitions, static _ => null, ct);
 
-    internal Task ElectPreferredAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) => calls.AskAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
-        calls.Begin("Electing preferred leaders"),
+    internal Task ElectPreferredAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct) => calls.RequestAnyAsync<ElectLeadersRequest, ElectLeadersResponse>(
+        calls.NewDeadline("Electing preferred leaders"),
         new ElectLeadersRequest
         {
             TimeoutMs = calls.TimeoutMs,
@@ -43,7 +43,7 @@ internal sealed class PlacementAdmin(AdminCalls calls)
             select (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage)),
         ct);
 
-    private Task AlterAsync(string what, IEnumerable<TopicPartition> partitions, Func<TopicPartition, List<int>?> replicasOf, CancellationToken ct)
+    private Task AlterAsync(string operation, IEnumerable<TopicPartition> partitions, Func<TopicPartition, List<int>?> replicasOf, CancellationToken ct)
     {
         var request = new AlterPartitionReassignmentsRequest { TimeoutMs = calls.TimeoutMs };
         foreach (var topic in partitions.Distinct().GroupBy(static p => p.Topic))
@@ -55,13 +55,13 @@ internal sealed class PlacementAdmin(AdminCalls calls)
             });
         }
 
-        return calls.AskAnyAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
-            calls.Begin(what),
+        return calls.RequestAnyAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+            calls.NewDeadline(operation),
             request,
-            static (response, mayBeDone) => AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage) ?? AdminCalls.FirstProblem(
+            static (response, mayHaveSucceeded) => AdminCalls.ProblemOf(response.ErrorCode, response.ErrorMessage) ?? AdminCalls.FirstProblem(
                 from topic in response.Responses
                 from row in topic.Partitions
-                where !(row.ErrorCode == ErrorCode.NoReassignmentInProgress && mayBeDone)
+                where !(row.ErrorCode == ErrorCode.NoReassignmentInProgress && mayHaveSucceeded)
                 select (topic.Name, row.PartitionIndex, row.ErrorCode, row.ErrorMessage)),
             ct);
     }

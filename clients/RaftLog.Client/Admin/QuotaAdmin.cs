@@ -10,7 +10,7 @@ internal sealed class QuotaAdmin(AdminCalls calls)
     internal async Task<IEnumerable<QuotaListing>> ListAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(
-            calls.Begin("Listing quotas"), new DescribeClientQuotasRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct).ConfigureAwait(false);
+            calls.NewDeadline("Listing quotas"), new DescribeClientQuotasRequest(), static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage), ct).ConfigureAwait(false);
         return (response.Entries ?? []).Select(ListingOf)
             .OrderBy(static q => q.Entity.Address?.ToString(), StringComparer.Ordinal)
             .ThenBy(static q => q.Entity.User?.ToString(), StringComparer.Ordinal)
@@ -26,8 +26,8 @@ internal sealed class QuotaAdmin(AdminCalls calls)
             if (name is not null) row.Entity.Add(new AlterClientQuotasRequest.EntityData { EntityType = type, EntityName = name.Value });
         }
 
-        return calls.AskAnyAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
-            calls.Begin("Changing quotas"),
+        return calls.RequestAnyAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(
+            calls.NewDeadline("Changing quotas"),
             new AlterClientQuotasRequest { Entries = [row] },
             static (response, _) => AdminCalls.FirstProblem(response.Entries.Select(static e => (e.ErrorCode, e.ErrorMessage))),
             ct);

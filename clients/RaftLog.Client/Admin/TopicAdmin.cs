@@ -14,7 +14,7 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<IEnumerable<TopicDescription>> DescribeAllAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<MetadataRequest, MetadataResponse>(
-            calls.Begin("Listing topics"), new MetadataRequest { Topics = null }, static _ => null, ct).ConfigureAwait(false);
+            calls.NewDeadline("Listing topics"), new MetadataRequest { Topics = null }, static _ => null, ct).ConfigureAwait(false);
         return response.Topics.OrderBy(static t => t.Name, StringComparer.Ordinal).Select(static t => new TopicDescription
         {
             Name = t.Name!, // all have names
@@ -37,47 +37,47 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
             ReplicationFactor = topic.ReplicationFactor ?? -1,
         };
         foreach (var (name, value) in topic.Config) row.Configs.Add(new CreateTopicsRequest.CreatableTopicConfig { Name = name, Value = value });
-        var retryDeadline = calls.Begin($"Creating topic {topic.Name}");
-        Problem? refusal = null;
-        await calls.AskAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        var retryDeadline = calls.NewDeadline($"Creating topic {topic.Name}");
+        Problem? rejection = null;
+        await calls.RequestAnyAsync<CreateTopicsRequest, CreateTopicsResponse>(
             retryDeadline,
             new CreateTopicsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] },
-            (response, mayBeDone) =>
+            (response, mayHaveSucceeded) =>
             {
                 var result = response.Topics[0];
                 var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-                if (result.ErrorCode != ErrorCode.TopicAlreadyExists || !(ifNotExists || mayBeDone)) return problem;
-                if (!ifNotExists) refusal = problem;
+                if (result.ErrorCode != ErrorCode.TopicAlreadyExists || !(ifNotExists || mayHaveSucceeded)) return problem;
+                if (!ifNotExists) rejection = problem;
                 return null;
             },
             ct).ConfigureAwait(false);
-        var view = await WaitAsync(topic.Name, partitions: 1, retryDeadline, ct).ConfigureAwait(false);
-        CheckIsDone(refusal, view, topic.Partitions, retryDeadline);
+        var view = await WaitForLeadersAsync(topic.Name, partitions: 1, retryDeadline, ct).ConfigureAwait(false);
+        VerifyEarlierAttempt(rejection, view, topic.Partitions, retryDeadline);
     }
 
-    internal Task DeleteAsync(string topic, CancellationToken ct) => calls.AskAnyAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
-        calls.Begin($"Deleting topic {topic}"),
+    internal Task DeleteAsync(string topic, CancellationToken ct) => calls.RequestAnyAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+        calls.NewDeadline($"Deleting topic {topic}"),
         new DeleteTopicsRequest { TimeoutMs = calls.TimeoutMs, TopicNames = [topic] },
-        static (response, mayBeDone) =>
+        static (response, mayHaveSucceeded) =>
         {
             var result = response.Responses[0];
-            return result.ErrorCode == ErrorCode.UnknownTopicOrPartition && mayBeDone ? null : AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
+            return result.ErrorCode == ErrorCode.UnknownTopicOrPartition && mayHaveSucceeded ? null : AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
         },
         ct);
 
     internal async Task<TopicDescription> DescribeAsync(string topic, CancellationToken ct)
     {
-        var what = $"Describing topic {topic}";
-        var retryDeadline = calls.Begin(what);
+        var operation = $"Describing topic {topic}";
+        var retryDeadline = calls.NewDeadline(operation);
 
         // Retry briefly, because a new topic may not have propagated to this broker yet.
-        var hearsay = new RetryDeadline(what, client.Calls.LookTimeout, client.Options);
-        var (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
+        var propagationDeadline = new RetryDeadline(operation, client.Calls.ProbeTimeout, client.Options);
+        var (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         while (view is null)
         {
             if (code == ErrorCode.TopicAuthorizationFailed) throw retryDeadline.Failure(new Problem(code));
-            await hearsay.PauseAsync(ClusterMetadata.NoSuchTopic(topic), ct).ConfigureAwait(false);
-            (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
+            await propagationDeadline.BackOffAsync(ClusterMetadata.NoSuchTopic(topic), ct).ConfigureAwait(false);
+            (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
         }
 
         return new TopicDescription
@@ -91,42 +91,42 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
 
     internal async Task AddPartitionsAsync(string topic, int total, CancellationToken ct)
     {
-        var retryDeadline = calls.Begin($"Adding partitions to topic {topic}");
-        Problem? refusal = null;
-        await calls.AskAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
+        var retryDeadline = calls.NewDeadline($"Adding partitions to topic {topic}");
+        Problem? rejection = null;
+        await calls.RequestAnyAsync<CreatePartitionsRequest, CreatePartitionsResponse>(
             retryDeadline,
             new CreatePartitionsRequest
             {
                 TimeoutMs = calls.TimeoutMs,
                 Topics = [new CreatePartitionsRequest.CreatePartitionsTopic { Name = topic, Count = total, Assignments = null }],
             },
-            (response, mayBeDone) =>
+            (response, mayHaveSucceeded) =>
             {
                 var result = response.Results[0];
                 var problem = AdminCalls.ProblemOf(result.ErrorCode, result.ErrorMessage);
-                if (result.ErrorCode != ErrorCode.InvalidPartitions || !mayBeDone) return problem;
-                refusal = problem;
+                if (result.ErrorCode != ErrorCode.InvalidPartitions || !mayHaveSucceeded) return problem;
+                rejection = problem;
                 return null;
             },
             ct).ConfigureAwait(false);
-        var view = await WaitAsync(topic, total, retryDeadline, ct, refusal).ConfigureAwait(false);
-        CheckIsDone(refusal, view, total, retryDeadline);
+        var view = await WaitForLeadersAsync(topic, total, retryDeadline, ct, rejection).ConfigureAwait(false);
+        VerifyEarlierAttempt(rejection, view, total, retryDeadline);
     }
 
     internal async Task<Dictionary<int, long>> DeleteRecordsAsync(string topic, Position before, CancellationToken ct)
     {
         var offsets = await OffsetLookup.FindAsync(client, topic, before, ct).ConfigureAwait(false);
-        return await client.Leaders.AskEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, AskAsync, ct).ConfigureAwait(false);
+        return await client.Leaders.RequestEachAsync<long>($"Deleting records of topic {topic}", topic, offsets.Keys, RequestAsync, ct).ConfigureAwait(false);
 
-        async Task<Problem?> AskAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> partitions, Dictionary<int, long> done, RetryDeadline retryDeadline)
         {
             var row = new DeleteRecordsRequest.DeleteRecordsTopic { Name = topic };
             foreach (var partition in partitions)
                 row.Partitions.Add(new DeleteRecordsRequest.DeleteRecordsPartition { PartitionIndex = partition.Partition, Offset = offsets[partition.Partition] });
-            using var answer = await client.Leaders.AskAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
+            using var response = await client.Leaders.RequestAsync<DeleteRecordsRequest, DeleteRecordsResponse>(
                 leader, partitions, new DeleteRecordsRequest { TimeoutMs = calls.TimeoutMs, Topics = [row] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
-            foreach (var result in answer.Body.Topics.SelectMany(static t => t.Partitions))
+            foreach (var result in response.Body.Topics.SelectMany(static t => t.Partitions))
             {
                 if (result.ErrorCode == ErrorCode.None) done[result.PartitionIndex] = result.LowWatermark;
                 else problem = Problem.OfPartitions(problem, Problem.At(new TopicPartition(topic, result.PartitionIndex), result.ErrorCode, leader.ToString()));
@@ -140,37 +140,37 @@ internal sealed class TopicAdmin(RaftLogClient client, AdminCalls calls)
     /// Decides whether an "already exists" error after a lost response counts as success. This call or another client may have made the change, so it
     /// succeeds if the topic has the requested partition count. Throws the error otherwise, or if the user may not describe the topic.
     /// </summary>
-    private static void CheckIsDone(Problem? refusal, Metadata.TopicView? topic, int? partitions, RetryDeadline retryDeadline)
+    private static void VerifyEarlierAttempt(Problem? rejection, Metadata.TopicView? topic, int? partitions, RetryDeadline retryDeadline)
     {
-        if (refusal is null || partitions is not { } asked || asked == topic?.Partitions.Length) return;
-        if (topic is null) throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} An earlier attempt of this call may have succeeded; its response was lost." });
-        throw retryDeadline.Failure(refusal with { Detail = $"{refusal.Sentence} It has {topic.Partitions.Length} partitions, not {asked}." });
+        if (rejection is null || partitions is not { } requested || requested == topic?.Partitions.Length) return;
+        if (topic is null) throw retryDeadline.Failure(rejection with { Detail = $"{rejection.Description} An earlier attempt of this call may have succeeded; its response was lost." });
+        throw retryDeadline.Failure(rejection with { Detail = $"{rejection.Description} It has {topic.Partitions.Length} partitions, not {requested}." });
     }
 
     /// <summary>Waits until a topic has at least the given number of partitions, each with a leader.</summary>
     /// <returns>Null if the user is not authorized to describe the topic; Create does not imply Describe.</returns>
-    private async Task<Metadata.TopicView?> WaitAsync(string topic, int partitions, RetryDeadline retryDeadline, CancellationToken ct, Problem? refusal = null)
+    private async Task<Metadata.TopicView?> WaitForLeadersAsync(string topic, int partitions, RetryDeadline retryDeadline, CancellationToken ct, Problem? rejection = null)
     {
         while (true)
         {
-            var (view, code) = await LookAsync(topic, retryDeadline, ct).ConfigureAwait(false);
+            var (view, code) = await FetchMetadataAsync(topic, retryDeadline, ct).ConfigureAwait(false);
             if (code == ErrorCode.TopicAuthorizationFailed) return null;
-            if (view is not null && view.Partitions.Length >= partitions && view.Led.Length == view.Partitions.Length) return view;
-            await retryDeadline.PauseAsync(refusal ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
+            if (view is not null && view.Partitions.Length >= partitions && view.AvailablePartitions.Length == view.Partitions.Length) return view;
+            await retryDeadline.BackOffAsync(rejection ?? new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> LookAsync(string topic, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<(Metadata.TopicView? Topic, ErrorCode Code)> FetchMetadataAsync(string topic, RetryDeadline retryDeadline, CancellationToken ct)
     {
         while (true)
         {
             try
             {
-                return await client.Metadata.AskForAsync(topic, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+                return await client.Metadata.RequestTopicAsync(topic, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {
-                await retryDeadline.PauseAsync(e.Problem, ct).ConfigureAwait(false);
+                await retryDeadline.BackOffAsync(e.Problem, ct).ConfigureAwait(false);
             }
         }
     }

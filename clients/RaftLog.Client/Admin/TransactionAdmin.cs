@@ -7,7 +7,7 @@ namespace RaftLog.Client.Admin;
 internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
 {
     internal Task<List<TransactionListing>> ListAsync(CancellationToken ct) => calls.ListAsync<ListTransactionsRequest, ListTransactionsResponse, TransactionListing>(
-        calls.Begin("Listing transactions"),
+        calls.NewDeadline("Listing transactions"),
         new ListTransactionsRequest(),
         static response => (response.ErrorCode, response.TransactionStates.Select(static t =>
             new TransactionListing { TransactionalId = t.TransactionalId, ProducerId = t.ProducerId, State = t.TransactionState })),
@@ -17,8 +17,8 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<TransactionDescription> DescribeAsync(string transactionalId, CancellationToken ct)
     {
         TransactionDescription? found = null;
-        await calls.AskCoordinatorAsync<DescribeTransactionsRequest, DescribeTransactionsResponse>(
-            calls.Begin($"Describing the transaction of {transactionalId}"),
+        await calls.RequestCoordinatorAsync<DescribeTransactionsRequest, DescribeTransactionsResponse>(
+            calls.NewDeadline($"Describing the transaction of {transactionalId}"),
             Coordinator.OfTransactions(client, transactionalId),
             new DescribeTransactionsRequest { TransactionalIds = [transactionalId] },
             (response, _) =>
@@ -43,17 +43,17 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task<Dictionary<int, IReadOnlyList<ProducerDescription>>> DescribeProducersAsync(string topic, CancellationToken ct)
     {
         var view = await client.Metadata.GetTopicAsync(topic, mayCreate: false, ct).ConfigureAwait(false);
-        return await client.Leaders.AskEachAsync<IReadOnlyList<ProducerDescription>>(
-            $"Describing the producers of topic {topic}", topic, [.. Enumerable.Range(0, view.Partitions.Length)], AskLeaderAsync, ct).ConfigureAwait(false);
+        return await client.Leaders.RequestEachAsync<IReadOnlyList<ProducerDescription>>(
+            $"Describing the producers of topic {topic}", topic, [.. Enumerable.Range(0, view.Partitions.Length)], RequestLeaderAsync, ct).ConfigureAwait(false);
 
-        async Task<Problem?> AskLeaderAsync(
-            BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, IReadOnlyList<ProducerDescription>> found, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestLeaderAsync(
+            BrokerAddress leader, IReadOnlyCollection<TopicPartition> requested, Dictionary<int, IReadOnlyList<ProducerDescription>> found, RetryDeadline retryDeadline)
         {
-            var request = new DescribeProducersRequest { Topics = [new() { Name = topic, PartitionIndexes = [.. asked.Select(static p => p.Partition)] }] };
-            using var answer = await client.Leaders
-                .AskAsync<DescribeProducersRequest, DescribeProducersResponse>(leader, asked, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
+            var request = new DescribeProducersRequest { Topics = [new() { Name = topic, PartitionIndexes = [.. requested.Select(static p => p.Partition)] }] };
+            using var response = await client.Leaders
+                .RequestAsync<DescribeProducersRequest, DescribeProducersResponse>(leader, requested, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
-            foreach (var row in answer.Body.Topics.SelectMany(static t => t.Partitions))
+            foreach (var row in response.Body.Topics.SelectMany(static t => t.Partitions))
             {
                 if (row.ErrorCode == ErrorCode.None) found[row.PartitionIndex] = [.. row.ActiveProducers.OrderBy(static p => p.ProducerId).Select(ProducerOf)];
                 else problem = Problem.OfPartitions(problem, Problem.At(new TopicPartition(topic, row.PartitionIndex), row.ErrorCode, leader.ToString()));
@@ -67,8 +67,8 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
     internal async Task FenceAsync(string transactionalId, CancellationToken ct)
     {
         var last = await DescribeAsync(transactionalId, ct).ConfigureAwait(false);
-        await calls.AskCoordinatorAsync<InitProducerIdRequest, InitProducerIdResponse>(
-            calls.Begin($"Fencing the producer of {transactionalId}"),
+        await calls.RequestCoordinatorAsync<InitProducerIdRequest, InitProducerIdResponse>(
+            calls.NewDeadline($"Fencing the producer of {transactionalId}"),
             Coordinator.OfTransactions(client, transactionalId),
             new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = (int)last.Timeout.TotalMilliseconds },
             static (response, _) => AdminCalls.ProblemOf(response.ErrorCode),
@@ -77,10 +77,10 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
 
     internal async Task AbortAsync(TopicPartition partition, ProducerDescription producer, CancellationToken ct)
     {
-        var what = $"Aborting the transaction of producer {producer.ProducerId}";
+        var operation = $"Aborting the transaction of producer {producer.ProducerId}";
         var view = await client.Metadata.GetTopicAsync(partition.Topic, mayCreate: false, ct).ConfigureAwait(false);
         if (partition.Partition >= view.Partitions.Length)
-            throw calls.Begin(what).Failure(new Problem(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {partition.Topic} has no partition {partition.Partition}."));
+            throw calls.NewDeadline(operation).Failure(new Problem(ErrorCode.UnknownTopicOrPartition, Detail: $"Topic {partition.Topic} has no partition {partition.Partition}."));
         var marker = new WriteTxnMarkersRequest.WritableTxnMarker
         {
             ProducerId = producer.ProducerId,
@@ -91,15 +91,15 @@ internal sealed class TransactionAdmin(RaftLogClient client, AdminCalls calls)
             Topics = [new() { Name = partition.Topic, PartitionIndexes = [partition.Partition] }],
         };
         var attempts = 0;
-        await client.Leaders.AskEachAsync<bool>(what, partition.Topic, [partition.Partition], AskLeaderAsync, ct).ConfigureAwait(false);
+        await client.Leaders.RequestEachAsync<bool>(operation, partition.Topic, [partition.Partition], RequestLeaderAsync, ct).ConfigureAwait(false);
 
-        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, bool> done, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> requested, Dictionary<int, bool> done, RetryDeadline retryDeadline)
         {
-            var mayBeDone = attempts++ > 0;
-            using var answer = await client.Leaders.AskAsync<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
-                leader, asked, new WriteTxnMarkersRequest { Markers = [marker] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
-            var code = answer.Body.Markers[0].Topics[0].Partitions[0].ErrorCode;
-            if (code == ErrorCode.None || (code == ErrorCode.InvalidTxnState && mayBeDone))
+            var mayHaveSucceeded = attempts++ > 0;
+            using var response = await client.Leaders.RequestAsync<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(
+                leader, requested, new WriteTxnMarkersRequest { Markers = [marker] }, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
+            var code = response.Body.Markers[0].Topics[0].Partitions[0].ErrorCode;
+            if (code == ErrorCode.None || (code == ErrorCode.InvalidTxnState && mayHaveSucceeded))
             {
                 done[partition.Partition] = true;
                 return null;

@@ -17,7 +17,7 @@ internal sealed class UserAdmin(AdminCalls calls)
     internal async Task<IEnumerable<UserListing>> ListAsync(CancellationToken ct)
     {
         var response = await calls.ReadAnyAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(
-            calls.Begin("Listing users"),
+            calls.NewDeadline("Listing users"),
             new DescribeUserScramCredentialsRequest { Users = null },
             static r => AdminCalls.ProblemOf(r.ErrorCode, r.ErrorMessage) ?? AdminCalls.FirstProblem(r.Results.Select(static u => (u.ErrorCode, u.ErrorMessage))),
             ct).ConfigureAwait(false);
@@ -51,11 +51,11 @@ internal sealed class UserAdmin(AdminCalls calls)
         _ => throw new ArgumentOutOfRangeException(nameof(mechanism), mechanism, "A cluster stores credentials for ScramSha256 and ScramSha512 only."),
     };
 
-    private Task AlterAsync(string what, AlterUserScramCredentialsRequest request, CancellationToken ct) =>
-        calls.AskAnyAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
-            calls.Begin(what),
+    private Task AlterAsync(string operation, AlterUserScramCredentialsRequest request, CancellationToken ct) =>
+        calls.RequestAnyAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+            calls.NewDeadline(operation),
             request,
-            static (response, mayBeDone) => AdminCalls.FirstProblem(
-                response.Results.Where(r => !(r.ErrorCode == ErrorCode.ResourceNotFound && mayBeDone)).Select(static r => (r.ErrorCode, r.ErrorMessage))),
+            static (response, mayHaveSucceeded) => AdminCalls.FirstProblem(
+                response.Results.Where(r => !(r.ErrorCode == ErrorCode.ResourceNotFound && mayHaveSucceeded)).Select(static r => (r.ErrorCode, r.ErrorMessage))),
             ct);
 }

@@ -8,10 +8,10 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     private ManualResetValueTaskSourceCore<Payload> _result;
     private CancellationTokenRegistration _cancellation;
     private Payload? _frame;
-    private int _isOver;
+    private int _isEnded;
 
     /// <inheritdoc/>
-    internal override bool IsOver => Volatile.Read(ref _isOver) != 0;
+    internal override bool IsCompleted => Volatile.Read(ref _isEnded) != 0;
 
     /// <summary>Waits for the response. Cancellation ends only the wait: the request keeps its place in the response order.</summary>
     internal ValueTask<Payload> WaitAsync(CancellationToken ct)
@@ -21,7 +21,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
     }
 
     /// <inheritdoc/>
-    internal override IContinuation Take(Payload frame)
+    internal override IContinuation OnResponse(Payload frame)
     {
         _frame = frame;
         return this;
@@ -32,20 +32,20 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
 
     public void Dispose()
     {
-        Volatile.Write(ref _isOver, 1);
+        Volatile.Write(ref _isEnded, 1);
         _cancellation.Dispose();
     }
 
-    void IContinuation.Begin(bool mayRunPrograms)
+    void IContinuation.Continue(bool mayRunUserCode)
     {
         var frame = _frame!; // set by Take
-        if (Interlocked.Exchange(ref _isOver, 1) != 0)
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0)
         {
             frame.Release();
             return;
         }
 
-        _result.RunContinuationsAsynchronously = !mayRunPrograms;
+        _result.RunContinuationsAsynchronously = !mayRunUserCode;
         _result.SetResult(frame);
     }
 
@@ -58,7 +58,7 @@ internal sealed class AwaitedCall(ApiKey api, IWireMessage request) : PendingCal
 
     private void End(Exception failure)
     {
-        if (Interlocked.Exchange(ref _isOver, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
         _result.RunContinuationsAsynchronously = true;
         _result.SetException(failure);
     }

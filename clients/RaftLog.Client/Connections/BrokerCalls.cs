@@ -5,12 +5,12 @@ namespace RaftLog.Client.Connections;
 /// <summary>Sends requests that any broker can serve.</summary>
 internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet connections)
 {
-    private static readonly TimeSpan LookTimeoutMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeTimeoutMax = TimeSpan.FromSeconds(2);
 
     private readonly BrokerAddress[] _bootstrap = BrokerAddress.ParseList(options.BootstrapServers);
 
     /// <summary>The short timeout for requests that any other broker could also serve immediately.</summary>
-    internal TimeSpan LookTimeout { get; } = options.RequestTimeout < LookTimeoutMax ? options.RequestTimeout : LookTimeoutMax;
+    internal TimeSpan ProbeTimeout { get; } = options.RequestTimeout < ProbeTimeoutMax ? options.RequestTimeout : ProbeTimeoutMax;
 
     /// <summary>Tries the known brokers in turn until one responds. The bootstrap servers are tried last.</summary>
     /// <param name="view">The known brokers.</param>
@@ -20,20 +20,20 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <param name="lastTimeout">An optional longer timeout for the last broker, which has no fallback.</param>
     /// <exception cref="CallFailedException">No broker responded. The error is non-retriable only if every broker's error was.</exception>
-    internal async Task<PooledResponse<TResponse>> AskAnyAsync<TRequest, TResponse>(
+    internal async Task<PooledResponse<TResponse>> RequestAnyAsync<TRequest, TResponse>(
         ClusterView view, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         Problem? problem = null;
         var mayHaveArrived = false;
-        var brokers = Any(view).ToList();
+        var brokers = Candidates(view).ToList();
         foreach (var broker in brokers)
         {
             try
             {
                 var limit = broker == brokers[^1] && lastTimeout > timeout ? lastTimeout : timeout;
-                return await AskAsync<TRequest, TResponse>(broker, request, limit, ct, retryDeadline).ConfigureAwait(false);
+                return await RequestAsync<TRequest, TResponse>(broker, request, limit, ct, retryDeadline).ConfigureAwait(false);
             }
             catch (CallFailedException e)
             {
@@ -47,7 +47,7 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     }
 
     /// <summary>Returns the brokers to try, shuffled so that a frozen broker does not always come first.</summary>
-    internal IEnumerable<BrokerAddress> Any(ClusterView view)
+    internal IEnumerable<BrokerAddress> Candidates(ClusterView view)
     {
         var known = view.Brokers.Values.ToArray();
         Random.Shared.Shuffle(known);
@@ -55,9 +55,9 @@ internal sealed class BrokerCalls(RaftLogClientOptions options, ConnectionSet co
     }
 
     /// <summary>Sends a request to one broker, without retries.</summary>
-    /// <inheritdoc cref="AskAnyAsync"/>
+    /// <inheritdoc cref="RequestAnyAsync"/>
     /// <exception cref="CallFailedException">The broker did not respond.</exception>
-    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
+    internal async Task<PooledResponse<TResponse>> RequestAsync<TRequest, TResponse>(
         BrokerAddress broker, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>

@@ -13,7 +13,7 @@ internal sealed partial class BrokerConnection
     private TimeSpan IdleMax => _services.Options.ConnectionIdleMax;
 
     /// <summary>The caller must hold the lock.</summary>
-    private bool IsBusy => _isLoggingIn || Waiting.Any();
+    private bool IsBusy => _isAuthenticating || PendingCalls.Any();
 
     /// <summary>Restarts the idle time, so that the caller's request does not race with the limit. False if the connection is closed.</summary>
     internal bool TryReuse()
@@ -24,7 +24,7 @@ internal sealed partial class BrokerConnection
         lock (_gate)
         {
             _usedAt = now;
-            return _end is null;
+            return _closeReason is null;
         }
     }
 

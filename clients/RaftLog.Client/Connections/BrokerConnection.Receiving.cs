@@ -11,15 +11,15 @@ namespace RaftLog.Client.Connections;
 internal sealed partial class BrokerConnection
 {
     /// <summary>The watchdog interval. Application code may hold the reader thread for one to two intervals.</summary>
-    private static readonly TimeSpan AbsenceMax = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan InlineTimeMax = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Larger fetch responses are processed on another thread, so that the next records can arrive meanwhile.</summary>
-    private const int FewRecordsBytes = 16 << 10;
+    private const int InlineFetchBytesMax = 16 << 10;
 
     private readonly FrameReceiver _frames;
-    private readonly ITimer _watch;
+    private readonly ITimer _watchdog;
     private readonly ReaderThreadHandoff _handoff = new();
-    private bool _isWatched;
+    private bool _isWatchdogArmed;
 
     private void StartReceiving()
     {
@@ -29,39 +29,39 @@ internal sealed partial class BrokerConnection
         }
         catch (Exception e) when (e is OutOfMemoryException or ThreadStartException)
         {
-            Close(Broken(e));
+            Close(ConnectionLost(e));
         }
     }
 
     private void Receive()
     {
-        var own = ExecutionContext.Capture();
+        var readerContext = ExecutionContext.Capture();
         try
         {
             while (true)
             {
                 var frame = _frames.Receive();
                 var call = Match(frame);
-                var isMuch = call.Api == ApiKey.Fetch && frame.Length > FewRecordsBytes;
-                var continuation = call.Take(frame);
-                if (isMuch || !TryLeave())
+                var isLargeFetch = call.Api == ApiKey.Fetch && frame.Length > InlineFetchBytesMax;
+                var continuation = call.OnResponse(frame);
+                if (isLargeFetch || !TryBeginInline())
                 {
-                    continuation.Begin(mayRunPrograms: false);
+                    continuation.Continue(mayRunUserCode: false);
                     continue;
                 }
 
-                RunProgram(continuation);
-                if (own is not null) ExecutionContext.Restore(own); // application code may have changed the context
+                RunInline(continuation);
+                if (readerContext is not null) ExecutionContext.Restore(readerContext); // application code may have changed the context
                 lock (_gate)
                 {
-                    if (!_handoff.ComeBack(Environment.CurrentManagedThreadId)) return;
+                    if (!_handoff.EndInline(Environment.CurrentManagedThreadId)) return;
                 }
             }
         }
         catch (Exception e)
         {
             // Error boundary: this loop is not awaited, and pending calls would hang unless they are failed.
-            Close(Broken(e));
+            Close(ConnectionLost(e));
         }
     }
 
@@ -71,13 +71,13 @@ internal sealed partial class BrokerConnection
         PendingCall? call;
         lock (_gate)
         {
-            _unanswered.TryDequeue(out call);
+            _inFlight.TryDequeue(out call);
             _usedAt = Time.GetTimestamp();
         }
 
         if (call is not null && frame.Length >= sizeof(int) && BinaryPrimitives.ReadInt32BigEndian(frame.Span) == call.CorrelationId)
         {
-            _isProven |= !IsLogin(call) && call.Api != ApiKey.ApiVersions;
+            _hasServedRequest |= !IsSasl(call) && call.Api != ApiKey.ApiVersions;
             return call;
         }
 
@@ -88,22 +88,22 @@ internal sealed partial class BrokerConnection
     }
 
     /// <summary>Returns true if no response is pending and the reader thread may run application code inline.</summary>
-    private bool TryLeave()
+    private bool TryBeginInline()
     {
         lock (_gate)
         {
-            if (_end is not null || _isSending || _isLoggingIn || _unanswered.Count + _unsent.Count + _unsentLogin.Count > 0) return false;
-            if (!_handoff.TryLeave(Environment.CurrentManagedThreadId)) return false;
-            if (!_isWatched) _isWatched = _watch.Change(AbsenceMax, Timeout.InfiniteTimeSpan);
+            if (_closeReason is not null || _isSending || _isAuthenticating || _inFlight.Count + _unsent.Count + _unsentSasl.Count > 0) return false;
+            if (!_handoff.TryBeginInline(Environment.CurrentManagedThreadId)) return false;
+            if (!_isWatchdogArmed) _isWatchdogArmed = _watchdog.Change(InlineTimeMax, Timeout.InfiniteTimeSpan);
             return true;
         }
     }
 
-    private static void RunProgram(IContinuation continuation)
+    private static void RunInline(IContinuation continuation)
     {
         try
         {
-            continuation.Begin(mayRunPrograms: true);
+            continuation.Continue(mayRunUserCode: true);
         }
         catch (Exception e)
         {
@@ -113,13 +113,13 @@ internal sealed partial class BrokerConnection
         }
     }
 
-    private void WatchOver()
+    private void OnWatchdog()
     {
         lock (_gate)
         {
-            if (_end is not null) return;
-            var (isOverdue, lookAgain) = _handoff.LookAround();
-            _isWatched = lookAgain && _watch.Change(AbsenceMax, Timeout.InfiniteTimeSpan);
+            if (_closeReason is not null) return;
+            var (isOverdue, checkAgain) = _handoff.CheckOverdue();
+            _isWatchdogArmed = checkAgain && _watchdog.Change(InlineTimeMax, Timeout.InfiniteTimeSpan);
             if (!isOverdue) return;
         }
 

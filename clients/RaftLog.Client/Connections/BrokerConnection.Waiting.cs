@@ -4,67 +4,67 @@ namespace RaftLog.Client.Connections;
 internal sealed partial class BrokerConnection
 {
     /// <summary>The start of the error message for a broker that does not respond to a connection's first request.</summary>
-    internal const string SilentOpening = "The broker accepted the connection but did not respond";
+    internal const string NoResponseAfterConnect = "The broker accepted the connection but did not respond";
 
-    private readonly ITimer _clock;
-    private long _looksAt = long.MaxValue;
+    private readonly ITimer _timeoutTimer;
+    private long _timerDueAt = long.MaxValue;
 
     private TimeProvider Time => _services.Options.TimeProvider;
 
-    private IEnumerable<PendingCall> Waiting => _unanswered.Concat(_unsentLogin).Concat(_unsent).Where(static call => !call.IsOver);
+    private IEnumerable<PendingCall> PendingCalls => _inFlight.Concat(_unsentSasl).Concat(_unsent).Where(static call => !call.IsCompleted);
 
     /// <summary>Starts a call's timeout. The caller must hold the lock.</summary>
-    private void Limit(PendingCall call)
+    private void SetDeadline(PendingCall call)
     {
         var now = Time.GetTimestamp();
         call.Deadline = now + Ticks(call.Timeout);
-        call.LookAt = call.Watch is { } watch ? Math.Min(call.Deadline, now + Ticks(watch.Grace)) : call.Deadline;
-        Arm(call.LookAt, now);
+        call.CheckAt = call.LeaderDetector is { } leaderDetector ? Math.Min(call.Deadline, now + Ticks(leaderDetector.InitialDelay)) : call.Deadline;
+        Arm(call.CheckAt, now);
     }
 
-    private void Arm(long lookAt, long now)
+    private void Arm(long checkAt, long now)
     {
-        if (lookAt >= _looksAt || _end is not null) return;
-        _looksAt = lookAt;
+        if (checkAt >= _timerDueAt || _closeReason is not null) return;
+        _timerDueAt = checkAt;
 
         // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.
-        _clock.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(Time.GetElapsedTime(now, lookAt).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+        _timeoutTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(Time.GetElapsedTime(now, checkAt).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
     }
 
-    private void Look()
+    private void CheckTimeouts()
     {
         List<PendingCall> due;
         var now = Time.GetTimestamp();
         lock (_gate)
         {
-            _looksAt = long.MaxValue;
-            due = [.. Waiting.Where(call => call.LookAt <= now)];
+            _timerDueAt = long.MaxValue;
+            due = [.. PendingCalls.Where(call => call.CheckAt <= now)];
         }
 
         foreach (var call in due)
         {
             // A call without a Watch is due only at its deadline.
-            var isLate = call.Deadline <= now;
-            if (isLate || call.Watch!.HasSuccessor())
+            var isTimedOut = call.Deadline <= now;
+            if (isTimedOut || call.LeaderDetector!.HasLeaderChanged())
             {
-                Close(Silent(call, isLate));
+                Close(NoResponseProblem(call, isTimedOut));
                 return;
             }
 
-            call.LookAt = Math.Min(call.Deadline, now + Ticks(call.Watch.CheckInterval));
+            call.CheckAt = Math.Min(call.Deadline, now + Ticks(call.LeaderDetector.CheckInterval));
         }
 
         lock (_gate)
         {
-            foreach (var call in Waiting) Arm(call.LookAt, now);
+            foreach (var call in PendingCalls) Arm(call.CheckAt, now);
         }
 
         CheckIdle();
     }
 
-    private Problem Silent(PendingCall call, bool isLate) => (isLate, IsOpening: _versions is null) switch
+    private Problem NoResponseProblem(PendingCall call, bool isTimedOut) => (isTimedOut, IsOpening: _versions is null) switch
     {
-        (true, true) => new(ErrorCode.NetworkException, _address.ToString(), $"{SilentOpening} within {call.Timeout.TotalSeconds} s."),
+        (true, true) => new(ErrorCode.NetworkException, _address.ToString(), $"{NoResponseAfterConnect} within {call.Timeout.TotalSeconds} s."),
         (true, false) => new(ErrorCode.RequestTimedOut, _address.ToString(), $"The broker did not respond to {call.Api} within {call.Timeout.TotalSeconds} s."),
         _ => new(ErrorCode.NetworkException, _address.ToString(), $"The broker did not respond to {call.Api}, and the leader has changed."),
     };

@@ -14,56 +14,56 @@ namespace RaftLog.Client.Connections;
 internal sealed partial class BrokerConnection : IDisposable
 {
     private const int SendBytesMax = 1 << 20;
-    private const int KeptBytesMax = 4 << 20;
+    private const int RetainedBufferBytesMax = 4 << 20;
 
     private readonly Lock _gate = new();
     private readonly Queue<PendingCall> _unsent = new();
-    private readonly Queue<PendingCall> _unsentLogin = new();
-    private readonly Queue<PendingCall> _unanswered = new();
+    private readonly Queue<PendingCall> _unsentSasl = new();
+    private readonly Queue<PendingCall> _inFlight = new();
     private readonly Stream _stream;
     private readonly BrokerAddress _address;
     private readonly ConnectionServices _services;
     private readonly RequestHeader _header;
     private ArrayBufferWriter<byte> _output = new();
-    private OfferedVersions? _versions;
-    private Problem? _end;
+    private BrokerApiVersions? _versions;
+    private Problem? _closeReason;
     private int _lastCorrelationId;
     private bool _isSending;
-    private bool _isLoggingIn;
-    private bool _isProven;
-    private ITimer? _session;
+    private bool _isAuthenticating;
+    private bool _hasServedRequest;
+    private ITimer? _reauthenticationTimer;
 
     private BrokerConnection(Stream stream, BrokerAddress address, ConnectionServices services)
     {
         (_stream, _address, _services) = (stream, address, services);
         _header = new RequestHeader { ClientId = services.Options.ClientId };
         _frames = new FrameReceiver(stream, services.Frames);
-        _clock = Time.CreateTimer(static state => ((BrokerConnection)state!).Look(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timeoutTimer = Time.CreateTimer(static state => ((BrokerConnection)state!).CheckTimeouts(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
         // The watchdog monitors real threads, so it must not use a test clock.
-        _watch = TimeProvider.System.CreateTimer(static state => ((BrokerConnection)state!).WatchOver(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _watchdog = TimeProvider.System.CreateTimer(static state => ((BrokerConnection)state!).OnWatchdog(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>False once the connection is closed and every call would fail.</summary>
-    internal bool IsOpen => Volatile.Read(ref _end) is null;
+    internal bool IsOpen => Volatile.Read(ref _closeReason) is null;
 
     /// <summary>The API versions and features that the broker supports.</summary>
-    internal OfferedVersions Versions => _versions!; // negotiated before OpenAsync returns
+    internal BrokerApiVersions Versions => _versions!; // negotiated before OpenAsync returns
 
     internal BrokerAddress Address => _address;
 
     /// <summary>Connects, negotiates API versions, and authenticates if SASL is configured.</summary>
-    /// <inheritdoc cref="Dialler.ConnectAsync"/>
+    /// <inheritdoc cref="BrokerConnector.ConnectAsync"/>
     /// <exception cref="CallFailedException">The endpoint is unreachable or is not a Kafka broker.</exception>
     internal static async Task<BrokerConnection> OpenAsync(BrokerAddress address, ConnectionServices services, Action accepted, CancellationToken ct)
     {
-        var stream = await Dialler.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
+        var stream = await BrokerConnector.ConnectAsync(address, services.Options, accepted, ct).ConfigureAwait(false);
         var connection = new BrokerConnection(stream, address, services);
         connection.StartReceiving();
         try
         {
             connection._versions = await connection.NegotiateAsync(ct).ConfigureAwait(false);
-            if (services.Options.Sasl is not null) await connection.LogInAsync(ct).ConfigureAwait(false);
+            if (services.Options.Sasl is not null) await connection.AuthenticateAsync(ct).ConfigureAwait(false);
             connection.CheckIdle();
             return connection;
         }
@@ -78,26 +78,26 @@ internal sealed partial class BrokerConnection : IDisposable
     /// <param name="request">The request.</param>
     /// <param name="timeout">The response timeout.</param>
     /// <param name="ct">Cancels the wait.</param>
-    /// <param name="watch">Ends the wait early if the leader changes; null if the request is not for a partition leader.</param>
+    /// <param name="leaderDetector">Ends the wait early if the leader changes; null if the request is not for a partition leader.</param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">No response arrived.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="ct"/> was cancelled. The broker may still process the request.</exception>
     internal ValueTask<PooledResponse<TResponse>> CallAsync<TRequest, TResponse>(
-        TRequest request, TimeSpan timeout, CancellationToken ct, ILeaderChangeDetector? watch = null, short versionMax = short.MaxValue)
+        TRequest request, TimeSpan timeout, CancellationToken ct, ILeaderChangeDetector? leaderDetector = null, short versionMax = short.MaxValue)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var call = new AwaitedCall(TRequest.Api, request) { Timeout = timeout, Watch = watch, VersionMax = versionMax };
-        var answer = AwaitAsync<TResponse>(call, ct);
+        var call = new AwaitedCall(TRequest.Api, request) { Timeout = timeout, LeaderDetector = leaderDetector, VersionMax = versionMax };
+        var response = AwaitAsync<TResponse>(call, ct);
         Send(call);
-        return answer;
+        return response;
     }
 
     /// <summary>Sends a request in the highest version that both sides support. The call may complete before this method returns.</summary>
     internal void Send(PendingCall call)
     {
         Invariant.Check(_versions is not null);
-        if (!_versions.TryChoose(call.Api, out var version, out var problem, Math.Min(call.VersionMax, OfferedVersions.VersionMaxOf(call.Request))))
+        if (!_versions.TryChoose(call.Api, out var version, out var problem, Math.Min(call.VersionMax, BrokerApiVersions.VersionMaxOf(call.Request))))
         {
             call.Fail(new Problem(ErrorCode.UnsupportedVersion, _address.ToString(), problem), mayHaveArrived: false);
             return;
@@ -131,36 +131,36 @@ internal sealed partial class BrokerConnection : IDisposable
 
     public void Dispose() => Close(new Problem(ErrorCode.NetworkException, _address.ToString(), "The client closed the connection."));
 
-    private async Task<OfferedVersions> NegotiateAsync(CancellationToken ct)
+    private async Task<BrokerApiVersions> NegotiateAsync(CancellationToken ct)
     {
-        var request = OfferedVersions.NewRequest();
+        var request = BrokerApiVersions.NewRequest();
         var version = MessageTable.Get(ApiKey.ApiVersions).Versions.Highest;
-        var response = await AskVersionsAsync(request, version, ct).ConfigureAwait(false);
+        var response = await RequestVersionsAsync(request, version, ct).ConfigureAwait(false);
         if (response.ErrorCode == ErrorCode.UnsupportedVersion)
         {
             // An older broker returns its supported versions (KIP-511) or an empty list.
             var own = response.ApiKeys.Find(static a => a.ApiKey == (short)ApiKey.ApiVersions)?.MaxVersion ?? 0;
-            response = await AskVersionsAsync(request, Math.Min(own, version), ct).ConfigureAwait(false);
+            response = await RequestVersionsAsync(request, Math.Min(own, version), ct).ConfigureAwait(false);
         }
 
         return response.ErrorCode == ErrorCode.None
-            ? new OfferedVersions(response)
+            ? new BrokerApiVersions(response)
             : throw new CallFailedException(new Problem(response.ErrorCode, _address.ToString()), mayHaveArrived: false);
     }
 
-    private async Task<ApiVersionsResponse> AskVersionsAsync(ApiVersionsRequest request, short version, CancellationToken ct)
+    private async Task<ApiVersionsResponse> RequestVersionsAsync(ApiVersionsRequest request, short version, CancellationToken ct)
     {
         const int ErrorAt = sizeof(int);
         using var call = new AwaitedCall(ApiKey.ApiVersions, request) { Timeout = _services.Options.ConnectTimeout, Version = version };
-        var answer = call.WaitAsync(ct);
+        var response = call.WaitAsync(ct);
         Enqueue(call);
-        var frame = await answer.ConfigureAwait(false);
+        var frame = await response.ConfigureAwait(false);
         try
         {
             // An UNSUPPORTED_VERSION response is always encoded as version 0.
-            var isRefusal = frame.Length >= ErrorAt + sizeof(short)
+            var isUnsupported = frame.Length >= ErrorAt + sizeof(short)
                 && BinaryPrimitives.ReadInt16BigEndian(frame.Span[ErrorAt..]) == (short)ErrorCode.UnsupportedVersion;
-            return Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, isRefusal ? (short)0 : version);
+            return Decode<ApiVersionsResponse>(frame, ApiKey.ApiVersions, isUnsupported ? (short)0 : version);
         }
         finally
         {
@@ -189,25 +189,25 @@ internal sealed partial class BrokerConnection : IDisposable
 
     private void Enqueue(PendingCall call)
     {
-        Problem? end;
-        bool isUnattended;
+        Problem? closeReason;
+        bool needsReader;
         lock (_gate)
         {
-            end = _end;
-            isUnattended = _handoff.Replace(Environment.CurrentManagedThreadId);
-            if (end is null)
+            closeReason = _closeReason;
+            needsReader = _handoff.Replace(Environment.CurrentManagedThreadId);
+            if (closeReason is null)
             {
-                Limit(call);
-                (IsLogin(call) ? _unsentLogin : _unsent).Enqueue(call);
+                SetDeadline(call);
+                (IsSasl(call) ? _unsentSasl : _unsent).Enqueue(call);
             }
         }
 
-        if (isUnattended) StartReceiving();
-        if (end is null) StartSending();
-        else call.Fail(end, mayHaveArrived: false);
+        if (needsReader) StartReceiving();
+        if (closeReason is null) StartSending();
+        else call.Fail(closeReason, mayHaveArrived: false);
     }
 
-    private static bool IsLogin(PendingCall call) => call.Api is ApiKey.SaslHandshake or ApiKey.SaslAuthenticate;
+    private static bool IsSasl(PendingCall call) => call.Api is ApiKey.SaslHandshake or ApiKey.SaslAuthenticate;
 
     private void StartSending()
     {
@@ -224,35 +224,35 @@ internal sealed partial class BrokerConnection : IDisposable
     /// Authenticates and schedules reauthentication before the session expires (KIP-368). New requests are held back during the exchange. In-flight
     /// requests still complete, so calls are only briefly delayed.
     /// </summary>
-    private async Task LogInAsync(CancellationToken ct)
+    private async Task AuthenticateAsync(CancellationToken ct)
     {
         // Reauthenticate late in the session, with jitter so that connections do not all do so at once.
         var part = 0.8 + (0.1 * Random.Shared.NextDouble());
         var options = _services.Options;
-        lock (_gate) _isLoggingIn = true;
+        lock (_gate) _isAuthenticating = true;
         var lifetime = await SaslClientAuthenticator.RunAsync(this, _services, ct).ConfigureAwait(false);
         lock (_gate)
         {
-            _isLoggingIn = false;
-            _session?.Dispose();
-            _session = lifetime is { } time && _end is null
-                ? options.TimeProvider.CreateTimer(static state => _ = ((BrokerConnection)state!).LogInAgainAsync(), this, time * part, Timeout.InfiniteTimeSpan)
+            _isAuthenticating = false;
+            _reauthenticationTimer?.Dispose();
+            _reauthenticationTimer = lifetime is { } time && _closeReason is null
+                ? options.TimeProvider.CreateTimer(static state => _ = ((BrokerConnection)state!).ReauthenticateAsync(), this, time * part, Timeout.InfiniteTimeSpan)
                 : null;
         }
 
         StartSending();
     }
 
-    private async Task LogInAgainAsync()
+    private async Task ReauthenticateAsync()
     {
         try
         {
-            await LogInAsync(CancellationToken.None).ConfigureAwait(false);
+            await AuthenticateAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Error boundary: a timer has no caller, so report the error to the pending calls.
-            Close(e is CallFailedException call ? call.Problem : Broken(e));
+            Close(e is CallFailedException call ? call.Problem : ConnectionLost(e));
         }
     }
 
@@ -260,26 +260,26 @@ internal sealed partial class BrokerConnection : IDisposable
     {
         try
         {
-            while (Collect()) await _stream.WriteAsync(_output.WrittenMemory).ConfigureAwait(false);
+            while (EncodeUnsent()) await _stream.WriteAsync(_output.WrittenMemory).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Error boundary: this loop is not awaited, and pending calls would hang unless they are failed.
-            Close(Broken(e));
+            Close(ConnectionLost(e));
         }
     }
 
     /// <summary>Encodes the queued requests. Returns false if there are none; the next call then restarts the send loop.</summary>
-    private bool Collect()
+    private bool EncodeUnsent()
     {
-        if (_output.Capacity > KeptBytesMax) _output = new ArrayBufferWriter<byte>();
+        if (_output.Capacity > RetainedBufferBytesMax) _output = new ArrayBufferWriter<byte>();
         else _output.ResetWrittenCount();
         while (_output.WrittenCount < SendBytesMax)
         {
             PendingCall? call;
             lock (_gate)
             {
-                if (!_unsentLogin.TryDequeue(out call) && (_isLoggingIn || !_unsent.TryDequeue(out call)))
+                if (!_unsentSasl.TryDequeue(out call) && (_isAuthenticating || !_unsent.TryDequeue(out call)))
                 {
                     _isSending = _output.WrittenCount > 0;
                     return _isSending;
@@ -287,7 +287,7 @@ internal sealed partial class BrokerConnection : IDisposable
 
                 // Register the call before writing it, so that the reader thread can match the response.
                 call.CorrelationId = ++_lastCorrelationId;
-                _unanswered.Enqueue(call);
+                _inFlight.Enqueue(call);
             }
 
             (_header.RequestApiKey, _header.RequestApiVersion, _header.CorrelationId) = (call.Api, call.Version, call.CorrelationId);
@@ -297,17 +297,17 @@ internal sealed partial class BrokerConnection : IDisposable
         return true;
     }
 
-    private Problem Broken(Exception cause)
+    private Problem ConnectionLost(Exception cause)
     {
         // Brokers silently close connections that use the wrong security protocol, so suggest a likely cause.
-        var guess = "";
-        var isCut = cause is EndOfStreamException or IOException { InnerException: SocketException };
-        if (_versions is null && _services.Options.Tls is { Enabled: true } tls) guess = $" {tls.AdviceOnClose()}";
-        else if (_versions is null && isCut) guess = " If the listener uses TLS, set Tls in the client's options.";
-        else if (!_isProven && isCut && _services.Options.Sasl is null)
-            guess = " If the listener requires SASL authentication, set Sasl in the client's options.";
-        var detail = $"The connection was lost: {cause.Message}{guess}";
-        return new Problem(ErrorCode.NetworkException, _address.ToString(), detail, cause, (cause as NoBrokerException)?.Remedy);
+        var hint = "";
+        var isDisconnect = cause is EndOfStreamException or IOException { InnerException: SocketException };
+        if (_versions is null && _services.Options.Tls is { Enabled: true } tls) hint = $" {tls.AdviceOnClose()}";
+        else if (_versions is null && isDisconnect) hint = " If the listener uses TLS, set Tls in the client's options.";
+        else if (!_hasServedRequest && isDisconnect && _services.Options.Sasl is null)
+            hint = " If the listener requires SASL authentication, set Sasl in the client's options.";
+        var detail = $"The connection was lost: {cause.Message}{hint}";
+        return new Problem(ErrorCode.NetworkException, _address.ToString(), detail, cause, (cause as InvalidFrameException)?.Remedy);
     }
 
     /// <summary>Closes the connection and fails its calls.</summary>
@@ -316,23 +316,23 @@ internal sealed partial class BrokerConnection : IDisposable
     private void Close(Problem problem, long? ifIdleAt = null)
     {
         PendingCall[] unsent;
-        PendingCall[] unanswered;
+        PendingCall[] inFlight;
         lock (_gate)
         {
-            if (_end is not null || (ifIdleAt is { } now && !IsIdle(now))) return;
-            _end = problem;
-            unsent = [.. _unsentLogin, .. _unsent];
-            unanswered = [.. _unanswered];
-            _unsentLogin.Clear();
+            if (_closeReason is not null || (ifIdleAt is { } now && !IsIdle(now))) return;
+            _closeReason = problem;
+            unsent = [.. _unsentSasl, .. _unsent];
+            inFlight = [.. _inFlight];
+            _unsentSasl.Clear();
             _unsent.Clear();
-            _unanswered.Clear();
-            _session?.Dispose();
-            _clock.Dispose();
-            _watch.Dispose();
+            _inFlight.Clear();
+            _reauthenticationTimer?.Dispose();
+            _timeoutTimer.Dispose();
+            _watchdog.Dispose();
         }
 
         _stream.Dispose();
-        foreach (var call in unanswered) call.Fail(problem, mayHaveArrived: true);
+        foreach (var call in inFlight) call.Fail(problem, mayHaveArrived: true);
         foreach (var call in unsent) call.Fail(problem, mayHaveArrived: false);
     }
 }

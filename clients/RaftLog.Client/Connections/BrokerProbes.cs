@@ -11,27 +11,27 @@ namespace RaftLog.Client.Connections;
 /// </remarks>
 internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls calls)
 {
-    private long _timeoutTicks = calls.LookTimeout.Ticks;
+    private long _timeoutTicks = calls.ProbeTimeout.Ticks;
 
     /// <summary>Tries the brokers in turn until one responds.</summary>
-    /// <inheritdoc cref="BrokerCalls.AskAnyAsync"/>
-    internal async Task<PooledResponse<TResponse>> AskAnyAsync<TRequest, TResponse>(
+    /// <inheritdoc cref="BrokerCalls.RequestAnyAsync"/>
+    internal async Task<PooledResponse<TResponse>> RequestAnyAsync<TRequest, TResponse>(
         ClusterView view, TRequest request, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         // A caller that sets lastTimeout is checking reachability and needs a quick result.
-        if (lastTimeout > TimeSpan.Zero) return await calls.AskAnyAsync<TRequest, TResponse>(view, request, calls.LookTimeout, ct, retryDeadline, lastTimeout).ConfigureAwait(false);
+        if (lastTimeout > TimeSpan.Zero) return await calls.RequestAnyAsync<TRequest, TResponse>(view, request, calls.ProbeTimeout, ct, retryDeadline, lastTimeout).ConfigureAwait(false);
         var (timeout, start) = (Timeout, options.TimeProvider.GetTimestamp());
         try
         {
-            var answer = await calls.AskAnyAsync<TRequest, TResponse>(view, request, timeout, ct, retryDeadline).ConfigureAwait(false);
-            NoteResponse(start);
-            return answer;
+            var response = await calls.RequestAnyAsync<TRequest, TResponse>(view, request, timeout, ct, retryDeadline).ConfigureAwait(false);
+            RecordResponse(start);
+            return response;
         }
         catch (CallFailedException)
         {
-            NoteNoResponse(start, timeout);
+            RecordNoResponse(start, timeout);
             throw;
         }
     }
@@ -40,19 +40,19 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
     /// <param name="view">The known brokers.</param>
     /// <param name="request">Creates the next request.</param>
     /// <param name="accept">Handles a response. Returns false to try the next broker too.</param>
-    internal async Task AskUntilAsync<TRequest, TResponse>(ClusterView view, Func<TRequest> request, Func<TResponse, bool> accept)
+    internal async Task RequestUntilAsync<TRequest, TResponse>(ClusterView view, Func<TRequest> request, Func<TResponse, bool> accept)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var (timeout, start, hasResponse) = (Timeout, options.TimeProvider.GetTimestamp(), false);
-        foreach (var broker in calls.Any(view))
+        foreach (var broker in calls.Candidates(view))
         {
             try
             {
-                using var answer = await calls.AskAsync<TRequest, TResponse>(broker, request(), timeout, CancellationToken.None).ConfigureAwait(false);
+                using var response = await calls.RequestAsync<TRequest, TResponse>(broker, request(), timeout, CancellationToken.None).ConfigureAwait(false);
                 hasResponse = true;
-                NoteResponse(start);
-                if (accept(answer.Body)) return;
+                RecordResponse(start);
+                if (accept(response.Body)) return;
             }
             catch (CallFailedException)
             {
@@ -60,7 +60,7 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
             }
         }
 
-        if (!hasResponse) NoteNoResponse(start, timeout);
+        if (!hasResponse) RecordNoResponse(start, timeout);
     }
 
     /// <summary>Sends one broker a request whose response does not matter. Never fails.</summary>
@@ -71,7 +71,7 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
         try
         {
             var connection = await calls.ConnectAsync(broker, Timeout, CancellationToken.None).ConfigureAwait(false);
-            using var answer = await connection.CallAsync<TRequest, TResponse>(request, Timeout, CancellationToken.None, versionMax: versionMax)
+            using var response = await connection.CallAsync<TRequest, TResponse>(request, Timeout, CancellationToken.None, versionMax: versionMax)
                 .ConfigureAwait(false);
         }
         catch (Exception e) when (e is CallFailedException or ObjectDisposedException or OperationCanceledException)
@@ -86,12 +86,12 @@ internal sealed class BrokerProbes(RaftLogClientOptions options, BrokerCalls cal
         set => Volatile.Write(ref _timeoutTicks, value.Ticks);
     }
 
-    private void NoteResponse(long start)
+    private void RecordResponse(long start)
     {
-        if (options.TimeProvider.GetElapsedTime(start) < calls.LookTimeout / 2) Timeout = calls.LookTimeout;
+        if (options.TimeProvider.GetElapsedTime(start) < calls.ProbeTimeout / 2) Timeout = calls.ProbeTimeout;
     }
 
-    private void NoteNoResponse(long start, TimeSpan timeout)
+    private void RecordNoResponse(long start, TimeSpan timeout)
     {
         // A refused connection fails at once, and is no sign of a slow broker.
         if (options.TimeProvider.GetElapsedTime(start) > timeout / 2) Timeout = timeout * 2 < options.RequestTimeout ? timeout * 2 : options.RequestTimeout;

@@ -8,7 +8,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
 
     /// <summary>Brokers that accepted the latest connection attempt. An entry outlives a failed attempt, because a caller's timeout may fire at the same moment.</summary>
     private readonly HashSet<BrokerAddress> _accepted = [];
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _shutdown = new();
     private bool _isDisposed;
 
     /// <summary>Returns the connection to a broker. Concurrent callers share one connection attempt.</summary>
@@ -21,7 +21,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
             ObjectDisposedException.ThrowIf(_isDisposed, typeof(RaftLogClient));
             var isUsable = _connections.TryGetValue(address, out opening)
                 && (!opening.IsCompleted || (opening.IsCompletedSuccessfully && opening.Result.TryReuse()));
-            if (!isUsable) _connections[address] = opening = OpenAsync(address, _end.Token);
+            if (!isUsable) _connections[address] = opening = OpenAsync(address, _shutdown.Token);
         }
 
         return opening!.WaitAsync(ct); // found or created above
@@ -35,7 +35,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
             if (!_accepted.Contains(address)) return "The broker did not accept the connection";
         }
 
-        return services.Tokens is { IsWaiting: true } tokens ? tokens.Silence : BrokerConnection.SilentOpening;
+        return services.Tokens is { IsWaiting: true } tokens ? tokens.NoResponseMessage : BrokerConnection.NoResponseAfterConnect;
     }
 
     public void Dispose()
@@ -50,7 +50,7 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
         }
 
         // A connection that is still opening either observes the cancellation or is closed once it opens.
-        _end.Cancel();
+        _shutdown.Cancel();
         foreach (var connection in connections)
         {
             _ = connection.ContinueWith(
@@ -64,15 +64,15 @@ internal sealed class ConnectionSet(ConnectionServices services) : IDisposable
                 TaskScheduler.Default);
         }
 
-        _end.Dispose();
+        _shutdown.Dispose();
     }
 
     private async Task<BrokerConnection> OpenAsync(BrokerAddress address, CancellationToken ct)
     {
-        Note(isAccepted: false);
-        return await BrokerConnection.OpenAsync(address, services, () => Note(isAccepted: true), ct).ConfigureAwait(false);
+        SetAccepted(isAccepted: false);
+        return await BrokerConnection.OpenAsync(address, services, () => SetAccepted(isAccepted: true), ct).ConfigureAwait(false);
 
-        void Note(bool isAccepted)
+        void SetAccepted(bool isAccepted)
         {
             lock (_gate) _ = isAccepted ? _accepted.Add(address) : _accepted.Remove(address);
         }

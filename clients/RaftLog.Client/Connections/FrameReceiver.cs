@@ -20,7 +20,7 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
     {
         while (_end - _start < sizeof(int)) Fill();
         var length = BinaryPrimitives.ReadInt32BigEndian(_buffer.AsSpan(_start));
-        if (length is < sizeof(int) or > FrameBytesMax) throw NoBroker(length);
+        if (length is < sizeof(int) or > FrameBytesMax) throw InvalidFrame(length);
         _start += sizeof(int);
         var frame = pool.Rent(length);
         try
@@ -38,13 +38,13 @@ internal sealed class FrameReceiver(Stream stream, PayloadPool pool)
         }
     }
 
-    private static NoBrokerException NoBroker(int length)
+    private static InvalidFrameException InvalidFrame(int length)
     {
         // A TLS record with an alert or a handshake, of any version since 1.0.
         var isTls = (length >> 8) is 0x150300 or 0x150301 or 0x150302 or 0x150303 or 0x160301 or 0x160303;
         return isTls
-            ? new NoBrokerException("the listener uses TLS.", "Set Tls in the client's options.")
-            : new NoBrokerException($"the response has an invalid length of {length}, so this is not a Kafka broker.");
+            ? new InvalidFrameException("the listener uses TLS.", "Set Tls in the client's options.")
+            : new InvalidFrameException($"the response has an invalid length of {length}, so this is not a Kafka broker.");
     }
 
     private void Fill()

@@ -4,9 +4,9 @@ namespace RaftLog.Client.Connections;
 internal interface IContinuation
 {
     /// <summary>Runs the continuation.</summary>
-    /// <param name="mayRunPrograms">
+    /// <param name="mayRunUserCode">
     /// True if the current thread is free to run the awaiting application code inline, which avoids a costly thread wake-up. If false, that code must
     /// run on another thread.
     /// </param>
-    void Begin(bool mayRunPrograms);
+    void Continue(bool mayRunUserCode);
 }

@@ -4,11 +4,11 @@ namespace RaftLog.Client.Connections;
 internal interface ILeaderChangeDetector
 {
     /// <summary>The delay before the first check.</summary>
-    TimeSpan Grace { get; }
+    TimeSpan InitialDelay { get; }
 
     /// <summary>The delay between later checks.</summary>
     TimeSpan CheckInterval { get; }
 
     /// <summary>Returns true if another broker leads one of the request's partitions.</summary>
-    bool HasSuccessor();
+    bool HasLeaderChanged();
 }

@@ -14,7 +14,7 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
     /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <param name="versionMax">See <see cref="PendingCall.VersionMax"/>.</param>
     /// <exception cref="CallFailedException">The broker did not respond.</exception>
-    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
+    internal async Task<PooledResponse<TResponse>> RequestAsync<TRequest, TResponse>(
         BrokerAddress leader,
         IEnumerable<TopicPartition> partitions,
         TRequest request,
@@ -25,28 +25,28 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        var watch = new LeaderChangeDetector(metadata, leader, partitions, waitMax);
-        var connection = await ConnectAsync(leader, watch, retryDeadline, ct).ConfigureAwait(false);
+        var leaderDetector = new LeaderChangeDetector(metadata, leader, partitions, waitMax);
+        var connection = await ConnectAsync(leader, leaderDetector, retryDeadline, ct).ConfigureAwait(false);
         var timeout = options.RequestTimeout + waitMax;
-        return await connection.CallAsync<TRequest, TResponse>(request, retryDeadline?.Limit(timeout) ?? timeout, ct, watch, versionMax).ConfigureAwait(false);
+        return await connection.CallAsync<TRequest, TResponse>(request, retryDeadline?.Limit(timeout) ?? timeout, ct, leaderDetector, versionMax).ConfigureAwait(false);
     }
 
     /// <summary>Queries the leaders of a topic's partitions, retrying until each partition has a result.</summary>
-    /// <param name="what">See <see cref="RetryDeadline"/>.</param>
+    /// <param name="operation">See <see cref="RetryDeadline"/>.</param>
     /// <param name="topic">The topic.</param>
     /// <param name="partitions">The partition numbers.</param>
-    /// <param name="ask">Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.</param>
+    /// <param name="send">Queries one leader, adds its results to the dictionary, and returns the error of a failed partition, if any.</param>
     /// <param name="ct">Cancels the wait.</param>
     /// <exception cref="RaftLogException">A partition timed out, or failed with a non-retriable error.</exception>
-    internal async Task<Dictionary<int, TResult>> AskEachAsync<TResult>(
-        string what,
+    internal async Task<Dictionary<int, TResult>> RequestEachAsync<TResult>(
+        string operation,
         string topic,
         IReadOnlyCollection<int> partitions,
-        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, RetryDeadline, Task<Problem?>> ask,
+        Func<BrokerAddress, IReadOnlyCollection<TopicPartition>, Dictionary<int, TResult>, RetryDeadline, Task<Problem?>> send,
         CancellationToken ct)
     {
         var results = new Dictionary<int, TResult>();
-        var retryDeadline = new RetryDeadline(what, options.CallTimeout, options);
+        var retryDeadline = new RetryDeadline(operation, options.CallTimeout, options);
         while (true)
         {
             Problem? problem = null;
@@ -56,7 +56,7 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
                 if (group.Key is not { } leader) continue;
                 try
                 {
-                    problem = Problem.OfPartitions(problem, await ask(leader, [.. group], results, retryDeadline).ConfigureAwait(false));
+                    problem = Problem.OfPartitions(problem, await send(leader, [.. group], results, retryDeadline).ConfigureAwait(false));
                 }
                 catch (CallFailedException e)
                 {
@@ -67,14 +67,14 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
 
             if (results.Count == partitions.Count) return results;
             problem ??= new Problem(ErrorCode.LeaderNotAvailable);
-            if (!problem.MayPass) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
-            await metadata.RenewAsync().WaitAsync(retryDeadline.Limit(options.RequestTimeout), options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!problem.MayBeTransient) throw retryDeadline.Failure(problem);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
+            await metadata.RefreshAsync().WaitAsync(retryDeadline.Limit(options.RequestTimeout), options.TimeProvider, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
         }
     }
 
-    private async Task<BrokerConnection> ConnectAsync(BrokerAddress leader, LeaderChangeDetector watch, RetryDeadline? retryDeadline, CancellationToken ct)
+    private async Task<BrokerConnection> ConnectAsync(BrokerAddress leader, LeaderChangeDetector leaderDetector, RetryDeadline? retryDeadline, CancellationToken ct)
     {
         var opening = connections.GetAsync(leader, ct);
         while (!opening.IsCompleted)
@@ -85,9 +85,9 @@ internal sealed class LeaderCalls(RaftLogClientOptions options, ClusterMetadata 
             }
             catch (TimeoutException e)
             {
-                var hasSuccessor = watch.HasSuccessor();
-                if (!hasSuccessor && retryDeadline is not { HasTime: false }) continue;
-                var detail = $"{connections.DescribeOpening(leader)}{(hasSuccessor ? ", and the leader has changed" : "")}.";
+                var hasLeaderChanged = leaderDetector.HasLeaderChanged();
+                if (!hasLeaderChanged && retryDeadline is not { HasTime: false }) continue;
+                var detail = $"{connections.DescribeOpening(leader)}{(hasLeaderChanged ? ", and the leader has changed" : "")}.";
                 var problem = new Problem(ErrorCode.NetworkException, leader.ToString(), detail, e);
                 throw new CallFailedException(problem, mayHaveArrived: false);
             }

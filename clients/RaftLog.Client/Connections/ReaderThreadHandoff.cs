@@ -7,35 +7,35 @@ namespace RaftLog.Client.Connections;
 internal sealed class ReaderThreadHandoff
 {
     /// <summary>The maximum number of responses for which inline execution is disabled after repeated thread replacements.</summary>
-    internal const int StaysMax = 1024;
+    internal const int InlineSkipsMax = 1024;
 
-    private int _awayThread;
-    private long _absences;
-    private long _absencesSeen;
+    private int _inlineThread;
+    private long _inlineRuns;
+    private long _inlineRunsSeen;
     private int _returns;
     private int _replacements;
-    private int _stays;
+    private int _inlineSkips;
 
-    /// <summary>Returns true if the reader thread may run application code. The thread must call <see cref="ComeBack"/> afterwards.</summary>
-    internal bool TryLeave(int thread)
+    /// <summary>Returns true if the reader thread may run application code. The thread must call <see cref="EndInline"/> afterwards.</summary>
+    internal bool TryBeginInline(int thread)
     {
-        if (_stays > 0)
+        if (_inlineSkips > 0)
         {
-            _stays--;
+            _inlineSkips--;
             return false;
         }
 
-        _awayThread = thread;
-        _absences++;
+        _inlineThread = thread;
+        _inlineRuns++;
         return true;
     }
 
     /// <summary>Returns false if another thread has taken over reading.</summary>
-    internal bool ComeBack(int thread)
+    internal bool EndInline(int thread)
     {
-        if (_awayThread != thread) return false;
-        _awayThread = 0;
-        if (++_returns >= StaysMax) _replacements = 0;
+        if (_inlineThread != thread) return false;
+        _inlineThread = 0;
+        if (++_returns >= InlineSkipsMax) _replacements = 0;
         return true;
     }
 
@@ -45,18 +45,18 @@ internal sealed class ReaderThreadHandoff
     /// </summary>
     internal bool Replace(int thread)
     {
-        if (_awayThread == 0 || _awayThread == thread) return false;
-        (_awayThread, _returns) = (0, 0);
-        _stays = Math.Min(1 << Math.Min(++_replacements, 10), StaysMax);
+        if (_inlineThread == 0 || _inlineThread == thread) return false;
+        (_inlineThread, _returns) = (0, 0);
+        _inlineSkips = Math.Min(1 << Math.Min(++_replacements, 10), InlineSkipsMax);
         return true;
     }
 
     /// <summary>Periodic watchdog check. Application code may hold the reader thread indefinitely, or even block it on a response.</summary>
     /// <returns>Whether to start a new reader thread, and whether to schedule another check.</returns>
-    internal (bool IsOverdue, bool LookAgain) LookAround()
+    internal (bool IsOverdue, bool LookAgain) CheckOverdue()
     {
-        var isNew = _absences != _absencesSeen;
-        _absencesSeen = _absences;
+        var isNew = _inlineRuns != _inlineRunsSeen;
+        _inlineRunsSeen = _inlineRuns;
         return (!isNew && Replace(thread: 0), isNew);
     }
 }

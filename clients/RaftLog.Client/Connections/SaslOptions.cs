@@ -50,8 +50,8 @@ public sealed record SaslOptions
             Oidc?.Check();
             foreach (var (name, value) in Extensions)
             {
-                var isSound = name.Length > 0 && name != "auth" && name.All(char.IsAsciiLetter) && !value.Any(char.IsControl);
-                if (!isSound) throw new ArgumentException($"Sasl.Extensions: '{name}' is invalid. A name must contain only letters and must not be 'auth'; a value must not contain control characters.", nameof(Extensions));
+                var isValid = name.Length > 0 && name != "auth" && name.All(char.IsAsciiLetter) && !value.Any(char.IsControl);
+                if (!isValid) throw new ArgumentException($"Sasl.Extensions: '{name}' is invalid. A name must contain only letters and must not be 'auth'; a value must not contain control characters.", nameof(Extensions));
             }
 
             return;

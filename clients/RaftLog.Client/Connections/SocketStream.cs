@@ -10,7 +10,7 @@ internal sealed class SocketStream : Stream
 {
     private readonly Socket _socket;
     private readonly Lock _writing = new();
-    private Task _rest = Task.CompletedTask;
+    private Task _pendingWrite = Task.CompletedTask;
     private bool _isDrained;
 
     /// <param name="socket">A connected socket that has never been used asynchronously. The stream takes ownership.</param>
@@ -50,7 +50,7 @@ internal sealed class SocketStream : Stream
             var read = _socket.Receive(buffer, SocketFlags.None, out var error);
             _isDrained = read < buffer.Length || error == SocketError.WouldBlock; // a zero-byte read only waits for data
             if (error == SocketError.Success) return read;
-            if (error != SocketError.WouldBlock) throw Broken(error);
+            if (error != SocketError.WouldBlock) throw ToException(error);
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class SocketStream : Stream
     {
         lock (_writing)
         {
-            _rest.GetAwaiter().GetResult();
+            _pendingWrite.GetAwaiter().GetResult();
             WriteAll(buffer);
         }
     }
@@ -76,7 +76,7 @@ internal sealed class SocketStream : Stream
         lock (_writing)
         {
             buffer = buffer[Send(buffer.Span)..];
-            return buffer.IsEmpty ? ValueTask.CompletedTask : new ValueTask(_rest = WriteRestAsync(buffer));
+            return buffer.IsEmpty ? ValueTask.CompletedTask : new ValueTask(_pendingWrite = WriteRestAsync(buffer));
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class SocketStream : Stream
         base.Dispose(disposing);
     }
 
-    private static IOException Broken(SocketError error)
+    private static IOException ToException(SocketError error)
     {
         var cause = new SocketException((int)error);
         return new IOException(cause.Message, cause);
@@ -112,7 +112,7 @@ internal sealed class SocketStream : Stream
         {
             SocketError.Success => sent,
             SocketError.WouldBlock => 0,
-            _ => throw Broken(error),
+            _ => throw ToException(error),
         };
     }
 

@@ -109,10 +109,10 @@ public sealed record TlsOptions
         : "The broker may have rejected the client certificate; its log has the reason.";
 
     /// <returns>True if one source is set.</returns>
-    private static bool CheckAtMostOne(string what, params (string Option, object? Value)[] sources)
+    private static bool CheckAtMostOne(string operation, params (string Option, object? Value)[] sources)
     {
         string[] set = [.. sources.Where(static s => s.Value is not null).Select(static s => $"Tls.{s.Option}")];
-        return set.Length <= 1 ? set.Length == 1 : throw new ArgumentException($"{string.Join(" and ", set)} each set {what}: keep only one.");
+        return set.Length <= 1 ? set.Length == 1 : throw new ArgumentException($"{string.Join(" and ", set)} each set {operation}: keep only one.");
     }
 
     /// <summary>Rejects PEM text in a path option, because error messages quote paths and would leak a key.</summary>

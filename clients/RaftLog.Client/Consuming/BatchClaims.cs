@@ -6,33 +6,33 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
 {
-    private const string GoOn = "Dispose the transaction and keep consuming: the records will be redelivered to this consumer or another.";
+    private const string RedeliveryRemedy = "Dispose the transaction and keep consuming: the records will be redelivered to this consumer or another.";
 
-    internal static readonly Problem Gone = new(ErrorCode.UnknownMemberId, Detail: "The consumer no longer owns the partition.", Remedy: GoOn);
+    internal static readonly Problem PartitionLost = new(ErrorCode.UnknownMemberId, Detail: "The consumer no longer owns the partition.", Remedy: RedeliveryRemedy);
 
-    private static readonly Problem OutOfTurn = new(
-        ErrorCode.TransactionAbortable, Detail: "Records before the batch are not committed, or a seek changed the consumer's position.", Remedy: GoOn);
+    private static readonly Problem OutOfOrder = new(
+        ErrorCode.TransactionAbortable, Detail: "Records before the batch are not committed, or a seek changed the consumer's position.", Remedy: RedeliveryRemedy);
 
     private readonly Lock _gate = new();
     private object? _holder; // the claiming transaction; only its identity matters
     private BatchOrigin _claimed;
-    private long _handedEnd = start;
-    private volatile bool _isInDoubt;
+    private long _deliveredEnd = start;
+    private volatile bool _isOutcomeUnknown;
 
     internal OwnedPartition Partition => fetchState.Partition;
 
     /// <summary>True if the claiming transaction ended with an unknown outcome. The group's committed offset resolves it.</summary>
-    internal bool IsInDoubt => _isInDoubt;
+    internal bool IsOutcomeUnknown => _isOutcomeUnknown;
 
-    private long ClaimedEnd => _holder is null ? fetchState.Proven : _claimed.End;
+    private long ClaimedEnd => _holder is null ? fetchState.ProcessedOffset : _claimed.End;
 
     /// <summary>Records the delivery of a batch with the given exclusive end offset.</summary>
-    internal BatchOrigin HandOut(ConsumerFlow flow, long end)
+    internal BatchOrigin Deliver(ConsumerFlow flow, long end)
     {
         lock (_gate)
         {
-            var batch = new BatchOrigin(flow, this, flow.Offsets.IsTransactional ? _handedEnd : fetchState.Proven, end);
-            _handedEnd = end;
+            var batch = new BatchOrigin(flow, this, flow.Offsets.IsTransactional ? _deliveredEnd : fetchState.ProcessedOffset, end);
+            _deliveredEnd = end;
             return batch;
         }
     }
@@ -43,9 +43,9 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
     {
         lock (_gate)
         {
-            var isOutOfTurn = Partition.FetchState != fetchState || (_holder ?? transaction) != transaction || batch.Start > ClaimedEnd;
-            if (Partition.IsGone || isOutOfTurn)
-                throw new RaftLogException($"Adding the offset of {Partition.Id.Name} to a transaction", Partition.IsGone ? Gone : OutOfTurn, TimeSpan.Zero);
+            var isOutOfOrder = Partition.FetchState != fetchState || (_holder ?? transaction) != transaction || batch.Start > ClaimedEnd;
+            if (Partition.IsUnassigned || isOutOfOrder)
+                throw new RaftLogException($"Adding the offset of {Partition.Id.Name} to a transaction", Partition.IsUnassigned ? PartitionLost : OutOfOrder, TimeSpan.Zero);
             if (batch.Start < ClaimedEnd)
             {
                 throw new InvalidOperationException(
@@ -62,8 +62,8 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
         lock (_gate)
         {
             if (_holder != transaction) return;
-            if (outcome == TransactionOutcome.Unknown) _isInDoubt = true;
-            else Settle(outcome == TransactionOutcome.Committed);
+            if (outcome == TransactionOutcome.Unknown) _isOutcomeUnknown = true;
+            else CompleteClaim(outcome == TransactionOutcome.Committed);
             if (outcome != TransactionOutcome.Committed) _claimed.Flow.Wake();
         }
     }
@@ -71,26 +71,26 @@ internal sealed class BatchClaims(PartitionFetchState fetchState, long start)
     /// <summary>Resolves an unknown outcome from the group's stable offset.</summary>
     internal void Resolve(long committed)
     {
-        lock (_gate) Settle(committed == _claimed.End);
+        lock (_gate) CompleteClaim(committed == _claimed.End);
     }
 
     /// <summary>Rewinds to the end of the last claim. Called only by the read loop.</summary>
     /// <param name="isFetchLost">True if fetched but undelivered records were discarded.</param>
     /// <returns>True if records will be redelivered.</returns>
-    internal bool TakeBack(bool isFetchLost = false)
+    internal bool RewindUnclaimed(bool isFetchLost = false)
     {
         lock (_gate)
         {
-            var (handed, claimed) = (_handedEnd, ClaimedEnd);
-            if (handed != claimed || isFetchLost) fetchState.Rewind(claimed);
-            _handedEnd = claimed;
-            return handed > claimed;
+            var (delivered, claimed) = (_deliveredEnd, ClaimedEnd);
+            if (delivered != claimed || isFetchLost) fetchState.Rewind(claimed);
+            _deliveredEnd = claimed;
+            return delivered > claimed;
         }
     }
 
-    private void Settle(bool isCommitted)
+    private void CompleteClaim(bool isCommitted)
     {
-        if (isCommitted) fetchState.Prove(_claimed.End);
-        (_holder, _isInDoubt) = (null, false);
+        if (isCommitted) fetchState.MarkProcessed(_claimed.End);
+        (_holder, _isOutcomeUnknown) = (null, false);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     private int _taken;
 
     /// <summary>True if a partition of the delivered batch has since been revoked, lost or repositioned by a seek.</summary>
-    internal bool HasEndedFetchState => _collected.Keys.Any(static p => p.IsOver);
+    internal bool HasEndedFetchState => _collected.Keys.Any(static p => p.IsEnded);
 
     /// <summary>Delivers the next batch. Call <see cref="Complete"/> or <see cref="Redeliver"/> before the next call.</summary>
     internal async ValueTask<ConsumedRecord<TKey, TValue>[]> CollectAsync(CancellationToken ct)
@@ -27,8 +27,8 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         {
             await FillAsync(ct).ConfigureAwait(false);
             ct.ThrowIfCancellationRequested();
-            if (flow.HasNews) await flow.TendAsync(ct).ConfigureAwait(false);
-            DropUnwanted();
+            if (flow.NeedsReconciliation) await flow.ReconcileAsync(ct).ConfigureAwait(false);
+            DropEndedOrPaused();
             if (_count > 0) return Deliver();
         }
     }
@@ -38,7 +38,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     {
         foreach (var (fetchState, records) in _collected)
         {
-            if (!_isExplicit) fetchState.Prove(records[^1].Offset + 1);
+            if (!_isExplicit) fetchState.MarkProcessed(records[^1].Offset + 1);
             fetchState.IsCollected = false;
         }
 
@@ -48,7 +48,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     /// <summary>Rewinds so that the unprocessed batch is redelivered.</summary>
     internal void Redeliver()
     {
-        foreach (var fetchState in _collected.Keys.Where(static p => !p.IsOver)) fetchState.Partition.MoveTo(fetchState.Proven);
+        foreach (var fetchState in _collected.Keys.Where(static p => !p.IsEnded)) fetchState.Partition.ResetTo(fetchState.ProcessedOffset);
         Clear();
     }
 
@@ -56,7 +56,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     {
         _collected.Clear();
         _count = 0;
-        flow.PollTimer.Beat();
+        flow.PollTimer.RecordProgress();
     }
 
     /// <summary>Collects until the batch is full, MaxWait expires, or the next record cannot be deserialized.</summary>
@@ -89,7 +89,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
     private void TakeDecoded()
     {
         if (_taken == _decoded.Count) return;
-        if (!_fetched.IsWanted)
+        if (!_fetched.IsCurrent)
         {
             _taken = _decoded.Count;
             return;
@@ -100,11 +100,11 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
         for (; _taken < _decoded.Count && _count < options.MaxRecords; _count++) records.Add(_decoded[_taken++]);
     }
 
-    private void DropUnwanted()
+    private void DropEndedOrPaused()
     {
         foreach (var (fetchState, records) in _collected)
         {
-            if (!fetchState.IsOver && !fetchState.Partition.IsPaused) continue;
+            if (!fetchState.IsEnded && !fetchState.Partition.IsPaused) continue;
             fetchState.Rewind(records[0].Offset);
             fetchState.IsCollected = false;
             _collected.Remove(fetchState);
@@ -123,7 +123,7 @@ internal sealed class BatchCollector<TKey, TValue>(ConsumerFlow flow, ConsumerDe
                 foreach (var record in records) fetchState.Begin(record.Offset);
             }
 
-            fetchState.Deliver(records[^1].Offset + 1);
+            fetchState.MarkDelivered(records[^1].Offset + 1);
             telemetry.Consumed(fetchState.Partition.Id.Name, records.Count);
             records.CopyTo(batch, at);
             at += records.Count;

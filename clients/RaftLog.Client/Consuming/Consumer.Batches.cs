@@ -20,7 +20,7 @@ public sealed partial class Consumer<TKey, TValue>
         BatchOptions? options = null, [EnumeratorCancellation] CancellationToken ct = default)
     {
         var collector = NewCollector(options);
-        using var reading = _flow.Begin();
+        using var reading = _flow.BeginReading();
         while (true)
         {
             yield return await collector.CollectAsync(ct).ConfigureAwait(false);
@@ -42,11 +42,11 @@ public sealed partial class Consumer<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(handler);
         var collector = NewCollector(options);
-        using var reading = _flow.Begin();
+        using var reading = _flow.BeginReading();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var call = _flow.BeginCall();
         var (handled, processing) = (Task.CompletedTask, Task.CompletedTask);
-        _flow.Settle = _ => Volatile.Read(ref handled);
+        _flow.DrainHandlers = _ => Volatile.Read(ref handled);
         try
         {
             while (true)
@@ -60,7 +60,7 @@ public sealed partial class Consumer<TKey, TValue>
         {
             await stop.CancelAsync().ConfigureAwait(false);
             await handled.ConfigureAwait(false);
-            _flow.Settle = null;
+            _flow.DrainHandlers = null;
             await processing.ConfigureAwait(false);
         }
 

@@ -71,7 +71,7 @@ public sealed partial class Consumer<TKey, TValue>
         {
             // Acknowledge through the offset, so that a later CommitAsync does not commit a lower offset.
             var partition = _flow.Owned.GetValueOrDefault(name);
-            partition?.FetchState.ProveThrough(offset - 1);
+            partition?.FetchState.MarkProcessedThrough(offset - 1);
             if (partition is not null && offset <= partition.Committable) accepted[partition] = offset;
             else skipped.Add(name);
         }
@@ -89,5 +89,5 @@ public sealed partial class Consumer<TKey, TValue>
 
     /// <summary>Null if the consumer does not own the record's partition, or the topic was recreated since the record was read.</summary>
     private OwnedPartition? OwnerOf(in ConsumedRecord<TKey, TValue> record) =>
-        _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var owned) && record.Stamp.Matches(owned.TopicId) ? owned : null;
+        _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var owned) && record.TopicHash.Matches(owned.TopicId) ? owned : null;
 }

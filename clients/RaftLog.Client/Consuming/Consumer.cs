@@ -33,7 +33,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     internal Consumer(RaftLogClient client, ConsumerSettings settings, IDeserializer<TKey> keys, IDeserializer<TValue> values)
     {
         (_keys, _values, _log) = (keys, values, ConsumerLog.Of(client));
-        _flow = new ConsumerFlow(client, settings, forget: () => client.Forget(this));
+        _flow = new ConsumerFlow(client, settings, unregister: () => client.Unregister(this));
         _telemetry = new ConsumerTelemetry(client.Options, settings.Group.GroupId);
         (_isExplicit, _isHosted) = (settings.AckMode == AckMode.Explicit, settings.Group.IsHosted);
     }
@@ -48,7 +48,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     internal Action? OnFinished { get; set; }
 
     /// <summary>Returns true while an exactly-once host cannot buffer more output for records that follow an unfinished record.</summary>
-    internal Func<bool>? IsCrowded { get; set; }
+    internal Func<bool>? IsBackpressured { get; set; }
 
     /// <summary>
     /// Reads one record at a time, joining the group first if needed. Runs until <paramref name="ct"/> is cancelled or an exception occurs. A later
@@ -62,7 +62,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <exception cref="InvalidOffsetException">An offset is missing or out of range, and the options forbid a reset.</exception>
     public async IAsyncEnumerable<ConsumedRecord<TKey, TValue>> ReadAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        using var reading = _flow.Begin();
+        using var reading = _flow.BeginReading();
         var decoder = NewDecoder();
         while (true)
         {
@@ -71,7 +71,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
             var records = decoder.Decode(batch, out var failure);
             if (failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            for (var i = 0; i < records.Count && batch.IsWanted; i++)
+            for (var i = 0; i < records.Count && batch.IsCurrent; i++)
             {
                 var offset = records[i].Offset;
                 if (fetchState.Partition.IsPaused)
@@ -81,15 +81,15 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 }
 
                 if (_isExplicit) fetchState.Begin(offset);
-                else fetchState.Deliver(offset + 1);
+                else fetchState.MarkDelivered(offset + 1);
                 _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
                 yield return records[i];
 
                 // The application requested the next record, so this record was processed.
-                if (!_isExplicit) fetchState.Prove(offset + 1);
-                _flow.PollTimer.Beat();
+                if (!_isExplicit) fetchState.MarkProcessed(offset + 1);
+                _flow.PollTimer.RecordProgress();
                 ct.ThrowIfCancellationRequested();
-                if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
+                if (_flow.NeedsReconciliation) await _flow.ReconcileAsync(ct).ConfigureAwait(false);
             }
         }
     }
@@ -101,7 +101,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     /// <inheritdoc cref="ReadAsync"/>
     public async IAsyncEnumerable<ConsumedBatch<TKey, TValue>> ReadBatchesAsync([EnumeratorCancellation] CancellationToken ct = default)
     {
-        using var reading = _flow.Begin(inBatches: true);
+        using var reading = _flow.BeginReading(inBatches: true);
         var decoder = NewDecoder();
         var records = new List<ConsumedRecord<TKey, TValue>>();
         while (true)
@@ -117,18 +117,18 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             }
             while (_flow.TryTakeMore(ref batch));
             if (records.Count == 0 && failure is not null) await decoder.SkipAsync(batch, failure, ct).ConfigureAwait(false);
-            if (records.Count == 0 || fetchState.IsOver) continue;
+            if (records.Count == 0 || fetchState.IsEnded) continue;
             if (_isExplicit)
             {
                 foreach (var record in records) fetchState.Begin(record.Offset);
             }
 
             _telemetry.Consumed(fetchState.Partition.Id.Name, records.Count);
-            var origin = fetchState.Claims.HandOut(_flow, records[^1].Offset + 1);
-            fetchState.Deliver(origin.End);
+            var origin = fetchState.Claims.Deliver(_flow, records[^1].Offset + 1);
+            fetchState.MarkDelivered(origin.End);
             yield return new ConsumedBatch<TKey, TValue>(fetchState.Partition.Id.Topic, fetchState.Partition.Id.Partition, [.. records], origin);
-            if (!_isExplicit && !_flow.Offsets.IsTransactional) fetchState.Prove(origin.End);
-            _flow.PollTimer.Beat();
+            if (!_isExplicit && !_flow.Offsets.IsTransactional) fetchState.MarkProcessed(origin.End);
+            _flow.PollTimer.RecordProgress();
         }
     }
 
@@ -153,7 +153,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         ArgumentNullException.ThrowIfNull(handler);
         options ??= new ProcessingOptions();
         options.Check();
-        while (true) await RunLanesAsync(handler, options, ct).ConfigureAwait(false);
+        while (true) await RunWorkersAsync(handler, options, ct).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -188,7 +188,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             throw new InvalidOperationException("CommitThroughAsync needs AckMode.OnNext or Manual. With Explicit call Acknowledge and CommitAsync; with Transactional call SendOffsetsAsync.");
         var fetchState = OwnerOf(record)?.FetchState;
         fetchState?.Finish(record.Offset);
-        fetchState?.ProveThrough(record.Offset);
+        fetchState?.MarkProcessedThrough(record.Offset);
         return CommitAsync(ct);
     }
 
@@ -239,31 +239,31 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     internal Task LeaveAsync() => _flow.LeaveAsync();
 
     /// <summary>Returns a token that is cancelled when the record's partition is revoked or lost.</summary>
-    internal CancellationToken EndingOf(in ConsumedRecord<TKey, TValue> record) =>
+    internal CancellationToken EndTokenOf(in ConsumedRecord<TKey, TValue> record) =>
         _flow.Owned.TryGetValue(new TopicPartition(record.Topic, record.Partition), out var partition)
-            ? partition.FetchState.Ending
+            ? partition.FetchState.EndToken
             : new CancellationToken(canceled: true);
 
     /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal Task AbandonAsync() => _flow.AbandonAsync();
 
     /// <summary>Returns only if the lanes were drained for an undeserializable record that the consumer no longer has to report.</summary>
-    private async Task RunLanesAsync(Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationToken ct)
+    private async Task RunWorkersAsync(Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, CancellationToken ct)
     {
-        using var reading = _flow.Begin();
+        using var reading = _flow.BeginReading();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var call = _flow.BeginCall(); // the lane workers inherit this AsyncLocal
 
         // A hosted handler retries until it succeeds. Cancel it when reading fails, or this run would never end; the next run retries.
-        var lanes = _isHosted
-            ? new WorkLanes<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token) { OnRoom = _flow.Wake, OnFinished = OnFinished }
-            : new WorkLanes<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.PollTimer, stop, ct)
-            { OnRoom = _flow.Wake, IsExplicit = _isExplicit };
-        (_flow.Settle, _flow.OnResumed) = (lanes.SettleAsync, lanes.Wake);
+        var workers = _isHosted
+            ? new HandlerWorkers<TKey, TValue>(handler, options, _flow.PollTimer, stop, stop.Token) { OnCapacity = _flow.Wake, OnFinished = OnFinished }
+            : new HandlerWorkers<TKey, TValue>((record, token) => _telemetry.ProcessAsync(handler, record, token), options, _flow.PollTimer, stop, ct)
+            { OnCapacity = _flow.Wake, IsExplicit = _isExplicit };
+        (_flow.DrainHandlers, _flow.OnResumed) = (workers.WaitForHandlersAsync, workers.Wake);
         Exception? failure;
         try
         {
-            await FeedAsync(lanes, options.Ordering, stop.Token).ConfigureAwait(false);
+            await DispatchAsync(workers, options.Ordering, stop.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -271,8 +271,8 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         }
         finally
         {
-            failure = await lanes.EndAsync().ConfigureAwait(false);
-            (_flow.Settle, _flow.OnResumed) = (null, null);
+            failure = await workers.EndAsync().ConfigureAwait(false);
+            (_flow.DrainHandlers, _flow.OnResumed) = (null, null);
         }
 
         if (_isExplicit && !_hasAcknowledged && failure is null && _flow.Owned.Values.Any(static p => p.FetchState.HasUnfinished))
@@ -281,7 +281,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
         ct.ThrowIfCancellationRequested();
     }
 
-    private async Task FeedAsync(WorkLanes<TKey, TValue> lanes, Ordering ordering, CancellationToken ct)
+    private async Task DispatchAsync(HandlerWorkers<TKey, TValue> workers, Ordering ordering, CancellationToken ct)
     {
         var decoder = NewDecoder(hashesKeys: true);
         while (true)
@@ -297,11 +297,11 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             catch (Exception e)
             {
                 // The application may seek past this record, so finish the earlier records first. One of them may fail.
-                await _flow.WaitAsync(lanes.DrainAsync(fetchState), ct).ConfigureAwait(false);
+                await _flow.WaitAsync(workers.DrainAsync(fetchState), ct).ConfigureAwait(false);
                 ct.ThrowIfCancellationRequested();
 
                 // A revocation drops the queued records, and a seek past this one would then commit them unprocessed.
-                if (fetchState.IsOver && e == failure) return;
+                if (fetchState.IsEnded && e == failure) return;
                 throw;
             }
 
@@ -309,10 +309,10 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
             var keys = decoded.KeyHashes!; // requested with hashesKeys
 
             // The partitions of a topic get consecutive lanes.
-            var partitionLane = (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + fetchState.Partition.Id.Partition;
-            for (var i = 0; i < records.Count && batch.IsWanted; i++)
+            var partitionWorker = (fetchState.Partition.Id.Topic.GetHashCode(StringComparison.Ordinal) & short.MaxValue) + fetchState.Partition.Id.Partition;
+            for (var i = 0; i < records.Count && batch.IsCurrent; i++)
             {
-                if (fetchState.Partition.IsPaused || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsCrowded?.Invoke() == true))
+                if (fetchState.Partition.IsPaused || !fetchState.TryBegin(records[i].Offset, _flow.Wake, alone: IsBackpressured?.Invoke() == true))
                 {
                     if (_isExplicit && fetchState.IsFull) ReportStall(fetchState);
                     fetchState.Rewind(records[i].Offset);
@@ -322,20 +322,20 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
                 int? order = ordering switch
                 {
                     Ordering.PerKey => keys[i],
-                    Ordering.PerPartition => partitionLane,
+                    Ordering.PerPartition => partitionWorker,
                     _ => null,
                 };
                 var bytes = ordering == Ordering.PerPartition && i == records.Count - 1 ? decoded.Bytes + ((long)records.Count * QueuedRecordBytes) : 0;
-                while (!lanes.TryAdd(records[i], fetchState, order, bytes) && batch.IsWanted)
+                while (!workers.TryAdd(records[i], fetchState, order, bytes) && batch.IsCurrent)
                 {
-                    var room = lanes.NextFinished();
-                    if (lanes.TryAdd(records[i], fetchState, order, bytes)) break;
-                    await _flow.WaitAsync(room, ct).ConfigureAwait(false);
+                    var capacity = workers.NextFinished();
+                    if (workers.TryAdd(records[i], fetchState, order, bytes)) break;
+                    await _flow.WaitAsync(capacity, ct).ConfigureAwait(false);
                 }
 
                 _telemetry.Consumed(fetchState.Partition.Id.Name, records: 1);
-                _flow.PollTimer.Beat();
-                if (_flow.HasNews) await _flow.TendAsync(ct).ConfigureAwait(false);
+                _flow.PollTimer.RecordProgress();
+                if (_flow.NeedsReconciliation) await _flow.ReconcileAsync(ct).ConfigureAwait(false);
             }
         }
     }
@@ -345,7 +345,7 @@ public sealed partial class Consumer<TKey, TValue> : IRaftLogConsumer<TKey, TVal
     {
         if (fetchState.IsStallReported) return;
         fetchState.IsStallReported = true;
-        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, fetchState.Partition.Id.Name, fetchState.Proven, OffsetTracker.UnfinishedMax);
+        ConsumerLog.StalledByUnacknowledged(_log, _flow.Offsets.GroupId, fetchState.Partition.Id.Name, fetchState.ProcessedOffset, OffsetTracker.UnfinishedMax);
     }
 
     private ConsumerDecoder<TKey, TValue> NewDecoder(bool hashesKeys = false) => new(_flow, _keys, _values, hashesKeys);

@@ -13,7 +13,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
         if (_decoders.TryGetValue(topic, out var decoder)) return decoder;
 
         // ProcessingTimeMax limits the deserialization of one record, not of a whole batch.
-        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.PollTimer.Beat };
+        return _decoders[topic] = new BatchDecoder<TKey, TValue>(topic, keys, values) { KeyHashes = hashesKeys ? [] : null, OnProgress = flow.PollTimer.RecordProgress };
     }
 
     /// <summary>Awaits async deserializers. <see cref="Decode"/> must follow for the same batch.</summary>
@@ -28,7 +28,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     {
         var records = For(batch).Decode(batch.Batch, out failure);
         if (failure is null) return records;
-        if (!batch.IsWanted)
+        if (!batch.IsCurrent)
         {
             // A seek or disposal occurred during deserialization, so the batch's bytes may have been released.
             failure = null;
@@ -45,7 +45,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     /// </summary>
     internal async ValueTask SkipAsync(ReadyBatch batch, RecordFormatException failure, CancellationToken ct)
     {
-        if (!batch.IsWanted) return;
+        if (!batch.IsCurrent) return;
         if (flow.Settings.AckMode == AckMode.Explicit) batch.FetchState.UnreadableOffset = failure.Offset;
         if (failure.IsRetriable || flow.Settings.OnDeserializationError is not { } onError) throw failure;
         await onError(failure, ct).ConfigureAwait(false);
@@ -57,7 +57,7 @@ internal sealed class ConsumerDecoder<TKey, TValue>(ConsumerFlow flow, IDeserial
     private BatchDecoder<TKey, TValue> For(in ReadyBatch batch)
     {
         var decoder = Of(batch.FetchState.Partition.Id.Topic);
-        decoder.Stamp = TopicIdHash.Of(batch.FetchState.Partition.TopicId);
+        decoder.TopicHash = TopicIdHash.Of(batch.FetchState.Partition.TopicId);
         return decoder;
     }
 }

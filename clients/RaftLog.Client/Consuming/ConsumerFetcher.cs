@@ -16,15 +16,15 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
 
     private readonly ILogger _log = ConsumerLog.Of(client);
     private readonly FetchSessions _sessions = new FetchSessions(client, connections).CloseOn(closing);
-    private readonly List<Fetch<Part>> _fetches = [];
+    private readonly List<Fetch<PartitionTarget>> _fetches = [];
     private readonly Queue<ReadyBatch> _ready = new();
     private readonly List<PartitionFetchState> _blocked = [];
     private readonly List<FetchedBatch> _batches = [];
-    private readonly Dictionary<OwnedPartition, Task<Dictionary<int, long>>> _starts = [];
-    private PooledResponse<FetchResponse>? _answer;
-    private Task? _repair;
+    private readonly Dictionary<OwnedPartition, Task<Dictionary<int, long>>> _startOffsetLookups = [];
+    private PooledResponse<FetchResponse>? _response;
+    private Task? _metadataRefresh;
     private RetryDeadline? _retryDeadline;
-    private bool _worksElsewhere;
+    private bool _hasHealthyPartition;
 
     /// <summary>When the first fetch failed since the last successful one. An outage can span several periods of <see cref="_retryDeadline"/>.</summary>
     private long? _failingSince;
@@ -37,7 +37,7 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     {
         while (_ready.TryDequeue(out batch))
         {
-            if (!batch.IsWanted) continue;
+            if (!batch.IsCurrent) continue;
             if (!batch.FetchState.Partition.IsPaused) return true;
 
             // Refetch the batch after the partition is resumed.
@@ -50,39 +50,39 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     /// <summary>Takes the next batch if it follows the given batch in its partition.</summary>
     internal bool TryTakeMore(ref ReadyBatch batch)
     {
-        if (!_ready.TryPeek(out var next) || !ReferenceEquals(next.Cursor, batch.Cursor) || !next.IsWanted) return false;
+        if (!_ready.TryPeek(out var next) || !ReferenceEquals(next.Cursor, batch.Cursor) || !next.IsCurrent) return false;
         batch = _ready.Dequeue();
         return true;
     }
 
     /// <summary>Starts fetches and waits for a response or another event. Call it when no fetched batch is left.</summary>
     /// <param name="partitions">The owned partitions.</param>
-    /// <param name="news">Ends the wait when there is something else to do.</param>
+    /// <param name="changed">Ends the wait when there is something else to do.</param>
     /// <param name="reader">Cancels work that only this call needs.</param>
     /// <param name="ct">Cancels background work that outlives this call.</param>
     /// <exception cref="RaftLogException">All fetches failed for the whole call timeout, or a partition has a non-retriable error.</exception>
-    internal async Task AdvanceAsync(IEnumerable<OwnedPartition> partitions, Task news, CancellationToken reader, CancellationToken ct)
+    internal async Task AdvanceAsync(IEnumerable<OwnedPartition> partitions, Task changed, CancellationToken reader, CancellationToken ct)
     {
         Release();
         StartFetches(partitions, ct);
-        var tasks = new List<Task>(_fetches.Count + 2) { news };
-        if (_repair is not null) tasks.Add(_repair);
-        foreach (var fetch in _fetches) tasks.Add(fetch.Answer);
-        tasks.AddRange(_starts.Values);
+        var tasks = new List<Task>(_fetches.Count + 2) { changed };
+        if (_metadataRefresh is not null) tasks.Add(_metadataRefresh);
+        foreach (var fetch in _fetches) tasks.Add(fetch.Response);
+        tasks.AddRange(_startOffsetLookups.Values);
         await Task.WhenAny(tasks).ConfigureAwait(false);
-        await TakeStartsAsync().ConfigureAwait(false);
-        if (_repair is { IsCompleted: true }) await EndRepairAsync().ConfigureAwait(false);
+        await ApplyStartOffsetsAsync().ConfigureAwait(false);
+        if (_metadataRefresh is { IsCompleted: true }) await EndMetadataRefreshAsync().ConfigureAwait(false);
         if (!TryGetFinished(out var finished)) return;
 
-        _answer = await finished.TryGetAsync().ConfigureAwait(false);
-        if (_answer is null || _answer.Body.ErrorCode != ErrorCode.None)
+        _response = await finished.TryGetAsync().ConfigureAwait(false);
+        if (_response is null || _response.Body.ErrorCode != ErrorCode.None)
         {
-            var problem = _answer is null ? finished.Problem! : new Problem(_answer.Body.ErrorCode, finished.Leader.ToString()); // set on failure
-            foreach (var part in finished.Cursors) Block(part.FetchState, problem, ct);
+            var problem = _response is null ? finished.Problem! : new Problem(_response.Body.ErrorCode, finished.Leader.ToString()); // set on failure
+            foreach (var target in finished.Cursors) Block(target.FetchState, problem, ct);
             return;
         }
 
-        await TakeAsync(finished, reader, ct).ConfigureAwait(false);
+        await HandleResponseAsync(finished, reader, ct).ConfigureAwait(false);
         StartFetches(partitions, ct);
     }
 
@@ -97,8 +97,8 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
 
     private void Release()
     {
-        _answer?.Dispose();
-        _answer = null;
+        _response?.Dispose();
+        _response = null;
     }
 
     /// <inheritdoc cref="FetchSessions.CloseAsync"/>
@@ -106,13 +106,13 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
 
     private void StartFetches(IEnumerable<OwnedPartition> partitions, CancellationToken ct)
     {
-        var idle = new Dictionary<BrokerAddress, List<Part>>();
+        var idle = new Dictionary<BrokerAddress, List<PartitionTarget>>();
         var limits = settings.Limits;
         List<OwnedPartition>? unstarted = null;
         foreach (var partition in partitions)
         {
             var fetchState = partition.FetchState;
-            if (!partition.HasStart && !partition.IsRevoking && !_starts.ContainsKey(partition)) (unstarted ??= []).Add(partition);
+            if (!partition.HasStart && !partition.IsRevoking && !_startOffsetLookups.ContainsKey(partition)) (unstarted ??= []).Add(partition);
             if (partition.IsPaused || partition.IsRevoking || !partition.IsAnnounced || fetchState.IsBlocked || fetchState.IsFull || fetchState.Cursor.IsFetching) continue;
             if (fetchState.Queued.IsFull)
             {
@@ -126,15 +126,15 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
                 continue;
             }
 
-            if (!idle.TryGetValue(leader, out var parts)) idle[leader] = parts = [];
-            parts.Add(new Part(fetchState, fetchState.Cursor));
+            if (!idle.TryGetValue(leader, out var targets)) idle[leader] = targets = [];
+            targets.Add(new PartitionTarget(fetchState, fetchState.Cursor));
         }
 
         if (unstarted is not null) LookUpStarts(unstarted, ct);
-        foreach (var (leader, parts) in idle)
+        foreach (var (leader, targets) in idle)
         {
             if (_fetches.Exists(f => f.Leader == leader)) continue;
-            Part[] all = [.. parts.OrderBy(static p => p.Cursor.Rotation.Place)];
+            PartitionTarget[] all = [.. targets.OrderBy(static p => p.Cursor.Rotation.Order)];
             foreach (var (_, cursor) in all) cursor.IsFetching = true;
             _fetches.Add(_sessions.Start(leader, all,
                 static p => new FetchPosition(p.FetchState.Partition.Id.Name, p.FetchState.Partition.TopicId, p.Cursor.Next), limits, ct));
@@ -150,62 +150,62 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         foreach (var group in partitions.GroupBy(p => (p.Id.Topic, Leaderless: view.TryGetLeader(p.Id.Name, out var leader) ? null : p, leader)))
         {
             var lookup = OffsetLookup.FindAsync(client, group.Key.Topic, settings.StartAt, ct, [.. group.Select(static p => p.Id.Partition)], settings.Limits.Isolation);
-            foreach (var partition in group) _starts[partition] = lookup;
+            foreach (var partition in group) _startOffsetLookups[partition] = lookup;
         }
     }
 
     /// <summary>Applies the start offsets found so far. A failed lookup is restarted with the next fetches.</summary>
-    private async ValueTask TakeStartsAsync()
+    private async ValueTask ApplyStartOffsetsAsync()
     {
-        foreach (var (partition, lookup) in _starts)
+        foreach (var (partition, lookup) in _startOffsetLookups)
         {
             if (!lookup.IsCompleted) continue;
-            _starts.Remove(partition);
+            _startOffsetLookups.Remove(partition);
             try
             {
                 var starts = await lookup.ConfigureAwait(false);
-                if (partition.FetchState is { IsOver: false, Proven: OwnedPartition.UnknownOffset }) partition.MoveTo(starts[partition.Id.Partition]);
+                if (partition.FetchState is { IsEnded: false, ProcessedOffset: OwnedPartition.UnknownOffset }) partition.ResetTo(starts[partition.Id.Partition]);
             }
-            catch (RaftLogException e) when (partition.IsGone || (e.IsRetriable && _hasFetched))
+            catch (RaftLogException e) when (partition.IsUnassigned || (e.IsRetriable && _hasFetched))
             {
-                if (!partition.IsGone) ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
+                if (!partition.IsUnassigned) ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
             }
         }
     }
 
-    private bool TryGetFinished([NotNullWhen(true)] out Fetch<Part>? finished)
+    private bool TryGetFinished([NotNullWhen(true)] out Fetch<PartitionTarget>? finished)
     {
-        finished = _fetches.Find(static f => f.Answer.IsCompleted);
+        finished = _fetches.Find(static f => f.Response.IsCompleted);
         if (finished is null) return false;
         _fetches.Remove(finished);
         foreach (var (_, cursor) in finished.Cursors) cursor.IsFetching = false;
         return true;
     }
 
-    private async Task TakeAsync(Fetch<Part> fetch, CancellationToken reader, CancellationToken ct)
+    private async Task HandleResponseAsync(Fetch<PartitionTarget> fetch, CancellationToken reader, CancellationToken ct)
     {
         foreach (var (index, row) in fetch.Rows)
         {
-            var part = fetch.Cursors[index];
-            if (part.FetchState.IsOver || !ReferenceEquals(part.FetchState.Cursor, part.Cursor)) continue;
+            var target = fetch.Cursors[index];
+            if (target.FetchState.IsEnded || !ReferenceEquals(target.FetchState.Cursor, target.Cursor)) continue;
             var code = Problem.ByName(row.ErrorCode);
             var problem = code == ErrorCode.None
-                ? Take(part, row, fetch.Leader)
-                : new Problem(code, fetch.Leader.ToString(), $"{part.FetchState.Partition.Id.Name} at offset {part.Cursor.Next}: {code.DefaultMessage()}");
-            if (problem is null) _worksElsewhere = _hasFetched = true;
-            else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryMoveAsync(part, reader).ConfigureAwait(false)) Block(part.FetchState, problem, ct);
+                ? HandlePartition(target, row, fetch.Leader)
+                : new Problem(code, fetch.Leader.ToString(), $"{target.FetchState.Partition.Id.Name} at offset {target.Cursor.Next}: {code.DefaultMessage()}");
+            if (problem is null) _hasHealthyPartition = _hasFetched = true;
+            else if (problem.Code != ErrorCode.OffsetOutOfRange || !await TryResetOffsetAsync(target, reader).ConfigureAwait(false)) Block(target.FetchState, problem, ct);
         }
 
         if (_blocked.Count == 0) _retryDeadline = null;
     }
 
-    private Problem? Take(in Part part, FetchResponse.PartitionData answer, BrokerAddress leader)
+    private Problem? HandlePartition(in PartitionTarget target, FetchResponse.PartitionData response, BrokerAddress leader)
     {
-        part.FetchState.Partition.EndOffset = settings.Limits.Isolation == Isolation.ReadCommitted ? answer.LastStableOffset : answer.HighWatermark;
+        target.FetchState.Partition.EndOffset = settings.Limits.Isolation == Isolation.ReadCommitted ? response.LastStableOffset : response.HighWatermark;
         _failingSince = null;
         _batches.Clear();
-        var problem = part.Cursor.Take(answer, _batches, leader);
-        foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(part.FetchState, part.Cursor, batch));
+        var problem = target.Cursor.ReadBatches(response, _batches, leader);
+        foreach (var batch in _batches) _ready.Enqueue(new ReadyBatch(target.FetchState, target.Cursor, batch));
         return problem;
     }
 
@@ -213,12 +213,12 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     /// Resets an out-of-range offset: to the log start offset after retention, or to StartAt after truncation. Returns false if the offset is in
     /// range after all, because a new leader had not caught up.
     /// </summary>
-    private async Task<bool> TryMoveAsync(Part part, CancellationToken reader)
+    private async Task<bool> TryResetOffsetAsync(PartitionTarget target, CancellationToken reader)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, closing);
-        var ct = either.Token;
-        var partition = part.FetchState.Partition;
-        var at = part.Cursor.Next;
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(reader, closing);
+        var ct = linked.Token;
+        var partition = target.FetchState.Partition;
+        var at = target.Cursor.Next;
         var start = await FindAsync(Position.Earliest).ConfigureAwait(false);
         if (at >= start)
         {
@@ -227,10 +227,10 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
         }
 
         // The application may have called seek in the meantime.
-        if (part.FetchState.IsOver) return true;
+        if (target.FetchState.IsEnded) return true;
         if (settings.FailOnOffsetOutOfRange) throw new InvalidOffsetException(partition.Id.Name, at);
         ConsumerLog.OffsetGone(_log, settings.Group.GroupId, partition.Id.Name, at, start);
-        partition.MoveTo(start);
+        partition.ResetTo(start);
         return true;
 
         async Task<long> FindAsync(Position position, Isolation isolation = Isolation.ReadUncommitted) =>
@@ -241,38 +241,38 @@ internal sealed class ConsumerFetcher(RaftLogClient client, ConnectionSet connec
     private void Block(PartitionFetchState fetchState, Problem problem, CancellationToken ct)
     {
         _retryDeadline ??= new RetryDeadline($"Reading as group {settings.Group.GroupId}", client.Options.CallTimeout, client.Options);
-        if (!problem.MayPass && problem.Code != ErrorCode.OffsetOutOfRange) throw _retryDeadline.Failure(problem);
+        if (!problem.MayBeTransient && problem.Code != ErrorCode.OffsetOutOfRange) throw _retryDeadline.Failure(problem);
         _failingSince ??= client.Options.TimeProvider.GetTimestamp();
         fetchState.IsBlocked = true;
         _blocked.Add(fetchState);
-        _repair ??= RepairAsync(_retryDeadline, problem, ct);
+        _metadataRefresh ??= RefreshMetadataAsync(_retryDeadline, problem, ct);
     }
 
-    private async Task RepairAsync(RetryDeadline retryDeadline, Problem problem, CancellationToken ct)
+    private async Task RefreshMetadataAsync(RetryDeadline retryDeadline, Problem problem, CancellationToken ct)
     {
-        await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
-        await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
+        await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
+        await client.Metadata.RefreshAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
-    private async Task EndRepairAsync()
+    private async Task EndMetadataRefreshAsync()
     {
-        var repair = _repair!; // checked by the caller
-        _repair = null;
+        var refresh = _metadataRefresh!; // checked by the caller
+        _metadataRefresh = null;
         foreach (var fetchState in _blocked) fetchState.IsBlocked = false;
         _blocked.Clear();
         try
         {
-            await repair.ConfigureAwait(false);
+            await refresh.ConfigureAwait(false);
         }
         catch (RaftLogException e)
         {
             _retryDeadline = null;
             var elapsed = _failingSince is { } since ? client.Options.TimeProvider.GetElapsedTime(since) : e.Elapsed;
-            if (!_worksElsewhere) throw new RaftLogException(e.What, e.Problem, elapsed);
-            _worksElsewhere = false;
+            if (!_hasHealthyPartition) throw new RaftLogException(e.Operation, e.Problem, elapsed);
+            _hasHealthyPartition = false;
             ConsumerLog.PartitionsUnavailable(_log, settings.Group.GroupId, e.Message);
         }
     }
 
-    private readonly record struct Part(PartitionFetchState FetchState, PartitionCursor Cursor);
+    private readonly record struct PartitionTarget(PartitionFetchState FetchState, PartitionCursor Cursor);
 }

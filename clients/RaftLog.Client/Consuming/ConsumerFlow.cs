@@ -18,48 +18,48 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private readonly RaftLogClient _client;
     private readonly ConsumerSettings _settings;
     private readonly ILogger _log;
-    private readonly AsyncSignal _news = new();
+    private readonly AsyncSignal _changed = new();
     private readonly CancellationTokenSource _closing = new();
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _shutdown = new();
     private readonly ConnectionSet _connections;
     private readonly IMembership _membership;
     private readonly GroupOffsets _offsets;
     private readonly ConsumerFetcher _fetcher;
 
     /// <summary>Held while the consumer works between records, and released while the application processes them.</summary>
-    private readonly SemaphoreSlim _inside = new(1);
-    private readonly ConsumerShutdown _ending;
+    private readonly SemaphoreSlim _pollLock = new(1);
+    private readonly ConsumerShutdown _disposal;
 
     /// <summary>Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become owned.</summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
     /// <summary>Copy-on-write. Replaced only while holding <c>_inside</c>.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
-    private GroupTarget? _reached;
+    private TargetAssignment? _reconciled;
     private ClusterView? _checkedView;
 
     /// <summary>Completes when the handlers of the revoked partitions have ended; null if no revocation waits for any.</summary>
-    private Task? _settling;
+    private Task? _draining;
     private Task? _timers;
     private int _readers;
 
     /// <summary>The rest of a batch that was cut at an undeserializable record. It comes before all other batches.</summary>
-    private ReadyBatch? _rest;
+    private ReadyBatch? _remainder;
 
     /// <summary>True while the start offsets of some partitions are looked up in the background.</summary>
     private bool _awaitsStarts;
 
     /// <param name="client">The client.</param>
     /// <param name="settings">The consumer settings.</param>
-    /// <param name="forget">Called when the consumer has closed.</param>
-    internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action forget)
+    /// <param name="unregister">Called when the consumer has closed.</param>
+    internal ConsumerFlow(RaftLogClient client, ConsumerSettings settings, Action unregister)
     {
-        (_client, _settings, _ending, _log) = (client, settings, new ConsumerShutdown(forget), ConsumerLog.Of(client));
+        (_client, _settings, _disposal, _log) = (client, settings, new ConsumerShutdown(unregister), ConsumerLog.Of(client));
         PollTimer = new PollTimer(client.Options.TimeProvider);
         var coordinator = new Coordinator(client, settings.Group.GroupId);
         _membership = settings.Partitions is { } partitions
             ? new FixedMembership(partitions)
-            : new GroupMembership(client, settings.Group, coordinator, _news, PollTimer);
+            : new GroupMembership(client, settings.Group, coordinator, _changed, PollTimer);
         _offsets = new GroupOffsets(client, settings.Group, coordinator, _membership) { IsTransactional = settings.AckMode == AckMode.Transactional };
         _connections = new ConnectionSet(client.Services);
         _fetcher = new ConsumerFetcher(client, _connections, settings, _closing.Token);
@@ -71,8 +71,8 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Must be notified each time the application requests a record.</summary>
     internal PollTimer PollTimer { get; }
 
-    /// <summary>True when <see cref="TendAsync"/> has something to do.</summary>
-    internal bool HasNews => !ReferenceEquals(_membership.Target, _reached) || _settling is { IsCompleted: true };
+    /// <summary>True when <see cref="ReconcileAsync"/> has something to do.</summary>
+    internal bool NeedsReconciliation => !ReferenceEquals(_membership.Target, _reconciled) || _draining is { IsCompleted: true };
 
     internal IReadOnlyDictionary<TopicPartition, OwnedPartition> Owned => _owned;
 
@@ -85,16 +85,16 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>
     /// Waits until no record of the given partitions is in progress. Null for read loops, where requesting the next record implies that.
     /// </summary>
-    internal Func<IReadOnlyCollection<OwnedPartition>, Task>? Settle { get; set; }
+    internal Func<IReadOnlyCollection<OwnedPartition>, Task>? DrainHandlers { get; set; }
 
     /// <summary>Called after partitions were resumed; null unless handlers run.</summary>
     internal Action? OnResumed { get; set; }
 
     /// <summary>Starts reading at the first unacknowledged record. Dispose the result when the read ends.</summary>
     /// <exception cref="InvalidOperationException">Another read is in progress.</exception>
-    internal Reading Begin(bool inBatches = false)
+    internal ReadScope BeginReading(bool inBatches = false)
     {
-        Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
+        Disposal.ThrowIf(_disposal.HasBegun, typeof(Consumer<,>));
         if (_offsets.IsTransactional && !inBatches)
             throw new InvalidOperationException("This consumer's offsets are committed by transactions, which take them from batches. Call ReadBatchesAsync.");
         if (Interlocked.CompareExchange(ref _readers, 1, 0) != 0)
@@ -102,12 +102,12 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         foreach (var partition in _owned.Values)
         {
             // Keep the current Passage, because an in-flight transaction commit may refer to it.
-            if (_offsets.IsTransactional) partition.FetchState.Claims.TakeBack(isFetchLost: true);
-            else partition.MoveTo(partition.FetchState.Proven);
+            if (_offsets.IsTransactional) partition.FetchState.Claims.RewindUnclaimed(isFetchLost: true);
+            else partition.ResetTo(partition.FetchState.ProcessedOffset);
         }
 
-        _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : CommitNowAndThenAsync(), Lag.RunAsync(_end.Token));
-        return new Reading(this);
+        _timers ??= Task.WhenAll(_settings.AckMode == AckMode.Manual ? Task.CompletedTask : AutoCommitAsync(), Lag.RunAsync(_shutdown.Token));
+        return new ReadScope(this);
     }
 
     /// <summary>Handles pending group changes and returns the next batch of records.</summary>
@@ -118,89 +118,89 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <exception cref="RaftLogException">The group rejected this consumer, or reading kept failing for the whole call timeout.</exception>
     internal async ValueTask<ReadyBatch> NextAsync(CancellationToken ct, CancellationToken due = default)
     {
-        using var cancellation = ct.UnsafeRegister(static news => ((AsyncSignal)news!).Set(), _news); // the state argument
-        await EnterAsync(ct).ConfigureAwait(false);
+        using var cancellation = ct.UnsafeRegister(static changed => ((AsyncSignal)changed!).Set(), _changed); // the state argument
+        await EnterPollAsync(ct).ConfigureAwait(false);
         try
         {
             while (true)
             {
                 ct.ThrowIfCancellationRequested();
-                Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
-                var news = _news.Next;
+                Disposal.ThrowIf(_disposal.HasBegun, typeof(Consumer<,>));
+                var changed = _changed.Next;
                 try
                 {
                     _membership.Resume();
                     CheckTopicIds();
-                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reached = null;
-                    await ReachTargetAsync(ct).ConfigureAwait(false);
-                    if (_offsets.IsTransactional) await TakeBackAsync(ct).ConfigureAwait(false);
-                    if (TryTakeRest(out var batch) || _fetcher.TryTake(out batch)) return batch;
+                    if (_awaitsStarts && _owned.Values.Any(IsReadyToAnnounce)) _reconciled = null;
+                    await ApplyTargetIfChangedAsync(ct).ConfigureAwait(false);
+                    if (_offsets.IsTransactional) await RewindUncommittedAsync(ct).ConfigureAwait(false);
+                    if (TryTakeRemainder(out var batch) || _fetcher.TryTake(out batch)) return batch;
                     if (due.IsCancellationRequested) return default;
                     PrepareToFetch();
-                    await _fetcher.AdvanceAsync(_owned.Values, news, ct, _end.Token).ConfigureAwait(false);
+                    await _fetcher.AdvanceAsync(_owned.Values, changed, ct, _shutdown.Token).ConfigureAwait(false);
                 }
                 catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
                 {
-                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                    await BackOffAfterAsync(e, ct).ConfigureAwait(false);
                 }
             }
         }
-        catch (OperationCanceledException) when (_ending.HasBegun && !ct.IsCancellationRequested)
+        catch (OperationCanceledException) when (_disposal.HasBegun && !ct.IsCancellationRequested)
         {
             throw Disposal.Of(typeof(Consumer<,>));
         }
         finally
         {
-            Leave();
+            ExitPoll();
         }
     }
 
     /// <summary>Also false for a lost partition that is still in <see cref="Owned"/> because the application is stuck on a record.</summary>
-    internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsGone: false } && !_membership.Target.IsLost;
+    internal bool HasPosition(OwnedPartition partition) => partition is { IsVisible: true, HasStart: true, IsUnassigned: false } && !_membership.Target.IsLost;
 
     /// <summary>Wakes the read loop so that it re-evaluates which partitions to fetch.</summary>
-    internal void Wake() => _news.Set();
+    internal void Wake() => _changed.Set();
 
     /// <summary>Takes the next batch if it is already fetched and follows the given batch in its partition.</summary>
-    internal bool TryTakeMore(ref ReadyBatch batch) => _rest is null && _fetcher.TryTakeMore(ref batch);
+    internal bool TryTakeMore(ref ReadyBatch batch) => _remainder is null && _fetcher.TryTakeMore(ref batch);
 
     /// <summary>Requeues the rest of the current batch, starting at an offset, as the next batch. Avoids another fetch.</summary>
-    internal void PutBack(in ReadyBatch batch, long from) => _rest = batch with { Batch = batch.Batch with { From = from } };
+    internal void PutBack(in ReadyBatch batch, long from) => _remainder = batch with { Batch = batch.Batch with { From = from } };
 
     /// <summary>Applies assignment changes while the application is partway through a batch. The batch stays valid.</summary>
-    internal async ValueTask TendAsync(CancellationToken ct)
+    internal async ValueTask ReconcileAsync(CancellationToken ct)
     {
-        await EnterAsync(ct).ConfigureAwait(false);
+        await EnterPollAsync(ct).ConfigureAwait(false);
         try
         {
             do
             {
-                Disposal.ThrowIf(_ending.HasBegun, typeof(Consumer<,>));
+                Disposal.ThrowIf(_disposal.HasBegun, typeof(Consumer<,>));
                 try
                 {
-                    await ReachTargetAsync(ct).ConfigureAwait(false);
+                    await ApplyTargetIfChangedAsync(ct).ConfigureAwait(false);
                 }
                 catch (RaftLogException e) when (e.IsRetriable && _settings.RetryIndefinitely)
                 {
-                    await PauseAfterAsync(e, ct).ConfigureAwait(false);
+                    await BackOffAfterAsync(e, ct).ConfigureAwait(false);
                 }
             }
-            while (_reached is null);
+            while (_reconciled is null);
         }
         finally
         {
-            Leave();
+            ExitPoll();
         }
     }
 
     /// <summary>Waits for an application task, applying assignment changes in the meantime.</summary>
-    internal async ValueTask WaitAsync(Task something, CancellationToken ct)
+    internal async ValueTask WaitAsync(Task task, CancellationToken ct)
     {
-        while (!something.IsCompleted)
+        while (!task.IsCompleted)
         {
-            var news = _news.Next;
-            if (HasNews) await TendAsync(ct).ConfigureAwait(false);
-            await Task.WhenAny(something, news).WaitAsync(ct).ConfigureAwait(false);
+            var changed = _changed.Next;
+            if (NeedsReconciliation) await ReconcileAsync(ct).ConfigureAwait(false);
+            await Task.WhenAny(task, changed).WaitAsync(ct).ConfigureAwait(false);
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// Commits the start offsets of partitions without a committed offset, so that their next owner does not look up the log end again. On return, no
     /// consumer commit is in flight that could overwrite a transaction's offsets.
     /// </summary>
-    internal Task CommitStartsAsync(CancellationToken ct) => _ending.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
+    internal Task CommitStartsAsync(CancellationToken ct) => _disposal.HasBegun ? Task.CompletedTask : CommitAsync([.. _owned.Values], ct);
 
     /// <summary>Seeks in those given partitions that belong to a topic, optionally restricted to one partition number.</summary>
     internal async Task SeekAsync(IReadOnlyCollection<OwnedPartition> partitions, string topic, int? only, Position position, CancellationToken ct)
@@ -232,7 +232,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             }
         }
 
-        _news.Set();
+        _changed.Set();
     }
 
     internal void Pause(IEnumerable<TopicPartition> partitions, bool isPaused)
@@ -243,33 +243,33 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
 
         if (!isPaused) OnResumed?.Invoke();
-        _news.Set();
+        _changed.Set();
     }
 
     /// <inheritdoc cref="ConsumerShutdown.BeginCall"/>
-    internal IDisposable BeginCall() => _ending.BeginCall();
+    internal IDisposable BeginCall() => _disposal.BeginCall();
 
     /// <summary>Revokes all partitions, commits the acknowledged offsets, and leaves the group.</summary>
-    public ValueTask DisposeAsync() => new(_ending.ComeAsync(GiveUpAllAsync));
+    public ValueTask DisposeAsync() => new(_disposal.RunOnceAsync(RevokeAllAndCloseAsync));
 
     /// <summary>Commits the acknowledged offsets and leaves the group without waiting for records in progress.</summary>
-    internal Task LeaveAsync() => _ending.ComeAsync(LeaveAtOnceAsync);
+    internal Task LeaveAsync() => _disposal.RunOnceAsync(LeaveAtOnceAsync);
 
     /// <summary>Stops without notifying the group, like a process crash.</summary>
-    internal Task AbandonAsync() => _ending.ComeAsync(AbandonAtOnceAsync);
+    internal Task AbandonAsync() => _disposal.RunOnceAsync(AbandonAtOnceAsync);
 
-    private async Task GiveUpAllAsync()
+    private async Task RevokeAllAndCloseAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        _news.Set();
-        await _inside.WaitAsync().ConfigureAwait(false);
+        _changed.Set();
+        await _pollLock.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (!_membership.Target.IsLost) await GiveUpAsync([.. _owned.Values], CancellationToken.None).ConfigureAwait(false);
+            if (!_membership.Target.IsLost) await RevokeAsync([.. _owned.Values], CancellationToken.None).ConfigureAwait(false);
         }
         finally
         {
-            _inside.Release();
+            _pollLock.Release();
             await _membership.DisposeAsync().ConfigureAwait(false);
             await CloseAsync().ConfigureAwait(false);
         }
@@ -278,7 +278,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     private async Task LeaveAtOnceAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
-        _news.Set();
+        _changed.Set();
         if (_settings.AckMode != AckMode.Manual) await CommitLastAsync([.. _owned.Values]).ConfigureAwait(false);
         await _membership.DisposeAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
@@ -286,23 +286,23 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private async Task AbandonAtOnceAsync()
     {
-        _news.Set();
+        _changed.Set();
         if (_membership is GroupMembership membership) await membership.AbandonAsync().ConfigureAwait(false);
         await CloseAsync().ConfigureAwait(false);
     }
 
     private async Task CloseAsync()
     {
-        await _end.CancelAsync().ConfigureAwait(false);
+        await _shutdown.CancelAsync().ConfigureAwait(false);
         if (_timers is { } timers) await timers.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _fetcher.CloseAsync().ConfigureAwait(false);
         _connections.Dispose();
         _offsets.Dispose();
         _closing.Dispose();
-        _end.Dispose();
+        _shutdown.Dispose();
     }
 
-    private Task PauseAfterAsync(RaftLogException failure, CancellationToken ct)
+    private Task BackOffAfterAsync(RaftLogException failure, CancellationToken ct)
     {
         ConsumerLog.ReadFailed(_log, _settings.Group.GroupId, failure.Message);
         return Task.Delay(_client.Options.RetryBackoff, _client.Options.TimeProvider, ct);
@@ -319,46 +319,46 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
             // Advance past trailing skipped offsets, such as transaction markers.
             if (fetchState.HasUnfinished || fetchState.IsCollected) continue;
-            if (_offsets.IsTransactional) fetchState.Deliver(fetchState.Cursor.Next);
-            else fetchState.Prove(fetchState.Cursor.Next);
+            if (_offsets.IsTransactional) fetchState.MarkDelivered(fetchState.Cursor.Next);
+            else fetchState.MarkProcessed(fetchState.Cursor.Next);
         }
     }
 
-    private bool TryTakeRest(out ReadyBatch batch)
+    private bool TryTakeRemainder(out ReadyBatch batch)
     {
-        (batch, _rest) = (_rest.GetValueOrDefault(), null);
-        if (batch.FetchState is null || !batch.IsWanted) return false;
+        (batch, _remainder) = (_remainder.GetValueOrDefault(), null);
+        if (batch.FetchState is null || !batch.IsCurrent) return false;
         if (!batch.FetchState.Partition.IsPaused) return true;
         batch.FetchState.Rewind(batch.Batch.From);
         return false;
     }
 
-    private async ValueTask EnterAsync(CancellationToken ct)
+    private async ValueTask EnterPollAsync(CancellationToken ct)
     {
-        await _inside.WaitAsync(ct).ConfigureAwait(false);
+        await _pollLock.WaitAsync(ct).ConfigureAwait(false);
         PollTimer.SetWaiting(true);
     }
 
-    private void Leave()
+    private void ExitPoll()
     {
         PollTimer.SetWaiting(false);
-        _inside.Release();
+        _pollLock.Release();
     }
 
     /// <summary>Rewinds to redeliver batches that are in no transaction or in an aborted transaction.</summary>
-    private async ValueTask TakeBackAsync(CancellationToken reader)
+    private async ValueTask RewindUncommittedAsync(CancellationToken reader)
     {
         foreach (var partition in _owned.Values)
         {
             var fetchState = partition.FetchState;
-            if (fetchState.Claims.IsInDoubt)
+            if (fetchState.Claims.IsOutcomeUnknown)
             {
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
-                var committed = await _offsets.FetchAsync([partition.Id], either.Token).ConfigureAwait(false);
+                using var linked = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
+                var committed = await _offsets.FetchAsync([partition.Id], linked.Token).ConfigureAwait(false);
                 fetchState.Claims.Resolve(committed.GetValueOrDefault(partition.Id.Name, -1));
             }
 
-            if (fetchState.Claims.TakeBack()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, fetchState.Cursor.Next);
+            if (fetchState.Claims.RewindUnclaimed()) ConsumerLog.ComesAgain(_log, _settings.Group.GroupId, partition.Id.Name, fetchState.Cursor.Next);
         }
     }
 
@@ -368,51 +368,51 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         var view = _client.Metadata.View;
         if (ReferenceEquals(view, _checkedView)) return;
         _checkedView = view;
-        if (_owned.Values.Any(IsRecreated)) _reached = null;
+        if (_owned.Values.Any(IsRecreated)) _reconciled = null;
     }
 
     /// <summary>Only for partitions that are assigned by name. A coordinator that assigns by id changes the target itself.</summary>
     private bool IsRecreated(OwnedPartition partition) =>
         partition.Id.TopicId == Guid.Empty && _client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
 
-    private ValueTask ReachTargetAsync(CancellationToken ct) => HasNews ? ReachAsync(_membership.Pursue(), ct) : ValueTask.CompletedTask;
+    private ValueTask ApplyTargetIfChangedAsync(CancellationToken ct) => NeedsReconciliation ? ApplyTargetAsync(_membership.BeginReconciliation(), ct) : ValueTask.CompletedTask;
 
     /// <summary>
     /// Applies a target assignment. Each step leaves consistent state, so the next call can resume after a failure or cancellation.
     /// </summary>
-    private async ValueTask ReachAsync(GroupTarget target, CancellationToken reader)
+    private async ValueTask ApplyTargetAsync(TargetAssignment target, CancellationToken reader)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
-        var ct = either.Token;
-        (_reached, _settling) = (null, null);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(reader, _closing.Token);
+        var ct = linked.Token;
+        (_reconciled, _draining) = (null, null);
         if (target.IsLost)
         {
-            await LoseAsync(ct).ConfigureAwait(false);
+            await HandleLostAsync(ct).ConfigureAwait(false);
         }
         else
         {
-            OwnedPartition[] unwanted = [.. _owned.Values.Where(p => p.IsRevoking || !target.Partitions.Contains(p.Id) || IsRecreated(p))];
-            if (unwanted.Length > 0 && TrySettle(unwanted))
+            OwnedPartition[] revoked = [.. _owned.Values.Where(p => p.IsRevoking || !target.Partitions.Contains(p.Id) || IsRecreated(p))];
+            if (revoked.Length > 0 && TryDrain(revoked))
             {
                 try
                 {
-                    await GiveUpAsync(unwanted, ct).ConfigureAwait(false);
+                    await RevokeAsync(revoked, ct).ConfigureAwait(false);
                 }
                 finally
                 {
-                    Tell(target); // other members are waiting for these partitions
+                    ReportOwned(target); // other members are waiting for these partitions
                 }
             }
 
-            await TakeAsync(target, ct).ConfigureAwait(false);
+            await AssignAsync(target, ct).ConfigureAwait(false);
         }
 
-        Tell(target);
-        _reached = target;
+        ReportOwned(target);
+        _reconciled = target;
     }
 
     /// <summary>Stops delivering some partitions. False while handlers still run for them: the other partitions are read meanwhile.</summary>
-    private bool TrySettle(OwnedPartition[] partitions)
+    private bool TryDrain(OwnedPartition[] partitions)
     {
         foreach (var partition in partitions)
         {
@@ -420,19 +420,19 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             partition.FetchState.End();
         }
 
-        if (Settle?.Invoke(partitions) is not { IsCompleted: false } settling) return true;
-        _settling = settling;
-        _ = settling.ContinueWith(_ => _news.Set(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        if (DrainHandlers?.Invoke(partitions) is not { IsCompleted: false } draining) return true;
+        _draining = draining;
+        _ = draining.ContinueWith(_ => _changed.Set(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return false;
     }
 
-    private void Tell(GroupTarget target) => _membership.Hold(target, [.. _owned.Values.Select(static p => p.Id)]);
+    private void ReportOwned(TargetAssignment target) => _membership.ReportOwned(target, [.. _owned.Values.Select(static p => p.Id)]);
 
-    private async Task GiveUpAsync(OwnedPartition[] partitions, CancellationToken ct)
+    private async Task RevokeAsync(OwnedPartition[] partitions, CancellationToken ct)
     {
         if (partitions.Length == 0) return;
         foreach (var partition in partitions) partition.FetchState.End();
-        if (Settle is { } settle) await settle(partitions).ConfigureAwait(false);
+        if (DrainHandlers is { } drain) await drain(partitions).ConfigureAwait(false);
         try
         {
             await CallBackAsync(_settings.OnRevoked, partitions, ct).ConfigureAwait(false);
@@ -446,20 +446,20 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         }
     }
 
-    private async Task LoseAsync(CancellationToken ct)
+    private async Task HandleLostAsync(CancellationToken ct)
     {
         OwnedPartition[] partitions = [.. _owned.Values];
         if (partitions.Length == 0) return;
         foreach (var partition in partitions) partition.FetchState.End();
 
         // An application that is stuck on a record gets no new partitions until it finishes.
-        if (Settle is { } settle) await settle(partitions).WaitAsync(ct).ConfigureAwait(false);
+        if (DrainHandlers is { } drain) await drain(partitions).WaitAsync(ct).ConfigureAwait(false);
         Remove(partitions);
         ConsumerLog.Lost(_log, _settings.Group.GroupId, NamesOf(partitions));
         await CallBackAsync(_settings.OnLost, partitions, ct).ConfigureAwait(false);
     }
 
-    private async Task TakeAsync(GroupTarget target, CancellationToken ct)
+    private async Task AssignAsync(TargetAssignment target, CancellationToken ct)
     {
         GroupPartition[] added = [.. target.Partitions.Where(p => !_owned.ContainsKey(p.Name))];
         if (added.Length > 0)
@@ -470,7 +470,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
             {
                 foreach (var partition in started)
                 {
-                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.MoveTo(offset);
+                    if (_earlySeeks.Remove(partition.Id.Name, out var offset)) partition.ResetTo(offset);
                 }
 
                 _owned = _owned.Values.Concat(started).ToDictionary(static p => p.Id.Name);
@@ -500,15 +500,15 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private void Remove(OwnedPartition[] partitions)
     {
-        foreach (var partition in partitions) partition.IsGone = true;
+        foreach (var partition in partitions) partition.IsUnassigned = true;
         _owned = _owned.Values.Except(partitions).ToDictionary(static p => p.Id.Name);
     }
 
-    private async Task CommitNowAndThenAsync()
+    private async Task AutoCommitAsync()
     {
         using var timer = new PeriodicTimer(_settings.CommitInterval, _client.Options.TimeProvider);
-        while (await timer.WaitForNextTickAsync(_end.Token).ConfigureAwait(false))
-            await CommitQuietlyAsync([.. _owned.Values], _client.Options.CallTimeout, _end.Token).ConfigureAwait(false);
+        while (await timer.WaitForNextTickAsync(_shutdown.Token).ConfigureAwait(false))
+            await CommitOrLogAsync([.. _owned.Values], _client.Options.CallTimeout, _shutdown.Token).ConfigureAwait(false);
     }
 
     /// <summary>Makes the final commit before a revocation. The timeout keeps an unresponsive coordinator from blocking the next owner.</summary>
@@ -518,7 +518,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
         using var limit = new CancellationTokenSource(timeMax, _client.Options.TimeProvider);
         try
         {
-            await CommitQuietlyAsync(partitions, timeMax, limit.Token).ConfigureAwait(false);
+            await CommitOrLogAsync(partitions, timeMax, limit.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -529,7 +529,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>
     /// Commits and only logs a failure. The commit is retried later or the records are redelivered, so the application need not act.
     /// </summary>
-    private async Task CommitQuietlyAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct)
+    private async Task CommitOrLogAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct)
     {
         try
         {
@@ -545,13 +545,13 @@ internal sealed class ConsumerFlow : IAsyncDisposable
 
     private void EndReading()
     {
-        _rest = null;
+        _remainder = null;
         _fetcher.Reset();
         Volatile.Write(ref _readers, 0);
     }
 
     /// <summary>An active read. Another read may start after this one is disposed.</summary>
-    internal readonly struct Reading(ConsumerFlow flow) : IDisposable
+    internal readonly struct ReadScope(ConsumerFlow flow) : IDisposable
     {
         public void Dispose() => flow.EndReading();
     }

@@ -17,7 +17,7 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private const int LeaveEpoch = -1;
 
     /// <summary>The leave epoch of a static member, which keeps its assignment until its session expires.</summary>
-    private const int AwayEpoch = -2;
+    private const int StaticLeaveEpoch = -2;
 
     private static readonly TimeSpan MissingInterval = TimeSpan.FromMilliseconds(500);
 
@@ -28,21 +28,21 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
     private int _epoch = JoinEpoch;
 
     /// <summary>The owned partitions last reported successfully. The next field holds those of the in-flight heartbeat.</summary>
-    private HashSet<GroupPartition> _told = [];
-    private HashSet<GroupPartition> _telling = [];
+    private HashSet<GroupPartition> _acknowledgedOwned = [];
+    private HashSet<GroupPartition> _sentOwned = [];
 
     /// <summary>True if either side may have missed a message. The next heartbeat then sends all fields, which yields a full response.</summary>
-    private bool _saysAll = true;
+    private bool _sendsAllFields = true;
     private bool _mayBeMember;
     private bool _isLeaving;
-    private bool _isLeavingForGood;
+    private bool _isLeavingPermanently;
 
     /// <summary>True if the last request was the leave request. A response that arrives while leaving may belong to an earlier heartbeat.</summary>
-    private bool _isParting;
+    private bool _isLeaveInFlight;
 
-    public GroupTarget Target { get; private set; } = GroupTarget.Nothing();
+    public TargetAssignment Target { get; private set; } = TargetAssignment.Empty();
 
-    public CommitIdentity? Stamp => _epoch > JoinEpoch ? new CommitIdentity(memberId, _epoch) : null;
+    public CommitIdentity? Identity => _epoch > JoinEpoch ? new CommitIdentity(memberId, _epoch) : null;
 
     public TimeSpan Interval => _missing.Count == 0 || _interval < MissingInterval ? _interval : MissingInterval;
 
@@ -50,121 +50,121 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
 
     public bool HasLeft { get; private set; }
 
-    public void Subscribe(IReadOnlyList<string> topics) => (_topics, _saysAll) = (topics, true);
+    public void Subscribe(IReadOnlyList<string> topics) => (_topics, _sendsAllFields) = (topics, true);
 
-    public IWireMessage? Next(bool isDue)
+    public IWireMessage? NextRequest(bool isDue)
     {
         if (HasLeft) return null;
         if (_isLeaving)
         {
-            _isParting = _mayBeMember;
-            if (_mayBeMember) return Request(settings.InstanceId is not null && _isLeavingForGood ? AwayEpoch : LeaveEpoch);
-            Depart();
+            _isLeaveInFlight = _mayBeMember;
+            if (_mayBeMember) return Request(settings.InstanceId is not null && _isLeavingPermanently ? StaticLeaveEpoch : LeaveEpoch);
+            CompleteLeave();
             return null;
         }
 
         // After losing its partitions, the member rejoins only once the consumer has stopped reading them.
         if (Target.IsLost) return null;
-        _telling = _ownership.With(Target);
-        var isNews = !_telling.SetEquals(_told);
-        var isUrgent = _epoch == JoinEpoch || isNews || (_saysAll && _missing.Count == 0);
+        _sentOwned = _ownership.With(Target);
+        var hasChanged = !_sentOwned.SetEquals(_acknowledgedOwned);
+        var isUrgent = _epoch == JoinEpoch || hasChanged || (_sendsAllFields && _missing.Count == 0);
         if (!isDue && !isUrgent) return null;
 
         var request = Request(_epoch);
         _mayBeMember = true;
-        if (_saysAll)
+        if (_sendsAllFields)
         {
             request.RebalanceTimeoutMs = (int)settings.RebalanceTimeout.TotalMilliseconds;
             request.SubscribedTopicNames = [.. _topics];
         }
 
-        if (_saysAll || isNews) request.TopicPartitions = Rows(_telling);
+        if (_sendsAllFields || hasChanged) request.TopicPartitions = Rows(_sentOwned);
         return request;
     }
 
-    public Problem? Receive(IWireMessage answer)
+    public Problem? Receive(IWireMessage message)
     {
-        var response = (ConsumerGroupHeartbeatResponse)answer;
-        if (_isParting)
+        var response = (ConsumerGroupHeartbeatResponse)message;
+        if (_isLeaveInFlight)
         {
             // The member has left, even if the response is an error.
-            Depart();
+            CompleteLeave();
             return null;
         }
 
         if (response.ErrorCode is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMemberId
             || (response.ErrorCode == ErrorCode.GroupIdNotFound && _epoch != JoinEpoch))
         {
-            Lose();
+            ResetMembership();
             return null;
         }
 
         if (response.ErrorCode != ErrorCode.None)
         {
             // Another consumer has taken over this instance id and its partitions.
-            if (response.ErrorCode == ErrorCode.FencedInstanceId) Lose();
-            _saysAll = true;
+            if (response.ErrorCode == ErrorCode.FencedInstanceId) ResetMembership();
+            _sendsAllFields = true;
             return new Problem(response.ErrorCode, null, response.ErrorMessage);
         }
 
         _epoch = response.MemberEpoch;
-        _told = _telling;
-        _saysAll = false;
+        _acknowledgedOwned = _sentOwned;
+        _sendsAllFields = false;
         if (response.HeartbeatIntervalMs > 0) _interval = TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs);
-        if (response.Assignment is { } assignment) Take(assignment);
+        if (response.Assignment is { } assignment) ApplyAssignment(assignment);
         return null;
     }
 
-    public void Miss() => _saysAll = true;
+    public void OnRequestFailed() => _sendsAllFields = true;
 
     public void Expire()
     {
-        Lose();
+        ResetMembership();
         _mayBeMember = true;
     }
 
-    public GroupTarget Pursue()
+    public TargetAssignment BeginReconciliation()
     {
-        _ownership.Pursue(Target);
+        _ownership.BeginReconciliation(Target);
         return Target;
     }
 
-    public void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held)
+    public void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions)
     {
         if (Target.IsLost)
         {
             // Ignore reports for an earlier target, whose partitions are lost.
-            if (!ReferenceEquals(reached, Target)) return;
-            Target = GroupTarget.Nothing();
+            if (!ReferenceEquals(reconciled, Target)) return;
+            Target = TargetAssignment.Empty();
         }
 
-        _ownership.Held = held;
+        _ownership.Owned = ownedPartitions;
     }
 
-    public void Leave(bool isForGood)
+    public void Leave(bool isPermanent)
     {
         _isLeaving = true;
-        _isLeavingForGood |= isForGood;
+        _isLeavingPermanently |= isPermanent;
     }
 
     private ConsumerGroupHeartbeatRequest Request(int epoch) =>
         new() { GroupId = settings.GroupId, MemberId = memberId, InstanceId = settings.InstanceId, MemberEpoch = epoch };
 
-    private void Depart()
+    private void CompleteLeave()
     {
-        (_isLeaving, _isParting) = (false, false);
-        HasLeft = _isLeavingForGood;
-        Lose();
+        (_isLeaving, _isLeaveInFlight) = (false, false);
+        HasLeft = _isLeavingPermanently;
+        ResetMembership();
     }
 
-    private void Lose()
+    private void ResetMembership()
     {
-        (_epoch, _saysAll, _mayBeMember, _told, _missing) = (JoinEpoch, true, false, [], []);
+        (_epoch, _sendsAllFields, _mayBeMember, _acknowledgedOwned, _missing) = (JoinEpoch, true, false, [], []);
         _ownership.Clear();
-        Target = GroupTarget.Lost();
+        Target = TargetAssignment.Lost();
     }
 
-    private void Take(ConsumerGroupHeartbeatResponse.AssignmentRow assignment)
+    private void ApplyAssignment(ConsumerGroupHeartbeatResponse.AssignmentRow assignment)
     {
         var topics = new Dictionary<Guid, string>();
         foreach (var topic in view().Topics.Values) topics[topic.Id] = topic.Name;
@@ -177,8 +177,8 @@ internal sealed class ConsumerProtocolMember(GroupSettings settings, string memb
         }
 
         // Keep requesting the full assignment until the metadata resolves every topic id.
-        _saysAll = _missing.Count > 0;
-        if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
+        _sendsAllFields = _missing.Count > 0;
+        if (!partitions.SetEquals(Target.Partitions)) Target = new TargetAssignment(partitions);
     }
 
     private static List<ConsumerGroupHeartbeatRequest.TopicPartitionsRow> Rows(IEnumerable<GroupPartition> partitions) =>

@@ -8,20 +8,20 @@ namespace RaftLog.Client.Consuming;
 internal sealed class ConsumerShutdown(Action ended)
 {
     private readonly AsyncLocal<Call?> _call = new();
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _comers;
+    private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _callers;
 
-    internal bool HasBegun => Volatile.Read(ref _comers) > 0;
+    internal bool HasBegun => Volatile.Read(ref _callers) > 0;
 
     /// <summary>Marks the current async flow as a callback or handler until the result is disposed. The shutdown waits for such code.</summary>
     internal IDisposable BeginCall() => _call.Value = new Call();
 
-    internal Task ComeAsync(Func<Task> end)
+    internal Task RunOnceAsync(Func<Task> end)
     {
-        if (Interlocked.Increment(ref _comers) == 1) _ = CompleteAsync(end);
+        if (Interlocked.Increment(ref _callers) == 1) _ = CompleteAsync(end);
 
         // A task started by a callback may outlive the callback and still inherit its AsyncLocal value.
-        return _call.Value is { IsOver: false } ? Task.CompletedTask : _over.Task;
+        return _call.Value is { IsEnded: false } ? Task.CompletedTask : _completed.Task;
     }
 
     private async Task CompleteAsync(Func<Task> end)
@@ -38,16 +38,16 @@ internal sealed class ConsumerShutdown(Action ended)
         }
 
         ended();
-        if (failure is null) _over.SetResult();
-        else _over.SetException(failure);
+        if (failure is null) _completed.SetResult();
+        else _completed.SetException(failure);
     }
 
     private sealed class Call : IDisposable
     {
-        private volatile bool _isOver;
+        private volatile bool _isEnded;
 
-        internal bool IsOver => _isOver;
+        internal bool IsEnded => _isEnded;
 
-        public void Dispose() => _isOver = true;
+        public void Dispose() => _isEnded = true;
     }
 }

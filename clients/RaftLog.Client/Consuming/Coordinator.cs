@@ -9,7 +9,7 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
     private static readonly TimeSpan FindTimeoutMax = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _findTimeout = client.Options.RequestTimeout < FindTimeoutMax ? client.Options.RequestTimeout : FindTimeoutMax;
-    private volatile Found? _found;
+    private volatile CachedAddress? _cached;
 
     internal static Coordinator OfTransactions(RaftLogClient client, string transactionalId) => new(client, transactionalId, keyType: 1);
 
@@ -17,14 +17,14 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
     /// <exception cref="CallFailedException">The lookup failed.</exception>
     internal async ValueTask<BrokerAddress> FindAsync(CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
-        if (_found is { } known) return known.Address;
+        if (_cached is { } known) return known.Address;
         var request = new FindCoordinatorRequest { Key = key, KeyType = keyType };
-        using var answer = await client.Calls
-            .AskAnyAsync<FindCoordinatorRequest, FindCoordinatorResponse>(client.Metadata.View, request, _findTimeout, ct, retryDeadline).ConfigureAwait(false);
-        var body = answer.Body;
+        using var response = await client.Calls
+            .RequestAnyAsync<FindCoordinatorRequest, FindCoordinatorResponse>(client.Metadata.View, request, _findTimeout, ct, retryDeadline).ConfigureAwait(false);
+        var body = response.Body;
         if (body.ErrorCode != ErrorCode.None) throw new CallFailedException(new Problem(body.ErrorCode, null, body.ErrorMessage), mayHaveArrived: false);
         var address = new BrokerAddress(body.Host, body.Port);
-        _found = new Found(address);
+        _cached = new CachedAddress(address);
         return address;
     }
 
@@ -40,7 +40,7 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         }
         catch (CallFailedException)
         {
-            Forget();
+            Invalidate();
             throw;
         }
     }
@@ -52,7 +52,7 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
     /// <param name="ct">Cancels the wait.</param>
     /// <param name="retryDeadline">The retry deadline of the enclosing call; null for none.</param>
     /// <exception cref="CallFailedException">The coordinator is unknown or did not respond.</exception>
-    internal async Task<PooledResponse<TResponse>> AskAsync<TRequest, TResponse>(
+    internal async Task<PooledResponse<TResponse>> RequestAsync<TRequest, TResponse>(
         BrokerCalls calls, TRequest request, TimeSpan timeout, CancellationToken ct, RetryDeadline? retryDeadline = null)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
@@ -60,23 +60,23 @@ internal sealed class Coordinator(RaftLogClient client, string key, sbyte keyTyp
         var address = await FindAsync(ct, retryDeadline).ConfigureAwait(false);
         try
         {
-            return await calls.AskAsync<TRequest, TResponse>(address, request, timeout, ct, retryDeadline).ConfigureAwait(false);
+            return await calls.RequestAsync<TRequest, TResponse>(address, request, timeout, ct, retryDeadline).ConfigureAwait(false);
         }
         catch (CallFailedException)
         {
-            Forget();
+            Invalidate();
             throw;
         }
     }
 
     /// <summary>Clears the cached address if the error means that the coordinator has moved or is unavailable.</summary>
-    internal void Judge(ErrorCode code)
+    internal void InvalidateOnError(ErrorCode code)
     {
-        if (code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable) Forget();
+        if (code is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable) Invalidate();
     }
 
     /// <summary>Clears the cached address.</summary>
-    internal void Forget() => _found = null;
+    internal void Invalidate() => _cached = null;
 
-    private sealed record Found(BrokerAddress Address);
+    private sealed record CachedAddress(BrokerAddress Address);
 }

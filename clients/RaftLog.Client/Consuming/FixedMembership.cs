@@ -3,18 +3,18 @@ namespace RaftLog.Client.Consuming;
 /// <summary>Membership for a manual assignment. The consumer uses the group only to store offsets.</summary>
 internal sealed class FixedMembership(IEnumerable<TopicPartition> partitions) : IMembership
 {
-    public GroupTarget Target { get; } = new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
+    public TargetAssignment Target { get; } = new(partitions.Select(static p => new GroupPartition(Guid.Empty, p.Topic, p.Partition)).ToHashSet());
 
-    public CommitIdentity? Stamp => CommitIdentity.NoMember;
+    public CommitIdentity? Identity => CommitIdentity.NoMember;
 
     public void Resume()
     {
         // There is no heartbeat loop to start.
     }
 
-    public GroupTarget Pursue() => Target;
+    public TargetAssignment BeginReconciliation() => Target;
 
-    public void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held)
+    public void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions)
     {
         // The coordinator does not track a manual assignment.
     }

@@ -19,12 +19,12 @@ internal sealed class GroupMembership : IMembership
     private readonly Lock _gate = new();
     private readonly AsyncSignal _wake = new();
     private readonly CancellationTokenSource _leaving = new();
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _shutdown = new();
     private readonly RaftLogClient _client;
     private readonly Coordinator _coordinator;
     private readonly ConnectionSet _connections;
     private readonly BrokerCalls _calls;
-    private readonly AsyncSignal _news;
+    private readonly AsyncSignal _changed;
     private readonly PollTimer _pollTimer;
     private readonly ILogger _log;
     private readonly TopicCheck _topics;
@@ -32,11 +32,11 @@ internal sealed class GroupMembership : IMembership
     private readonly TopicPatternMonitor? _pattern;
     private GroupSettings _settings;
     private IGroupMember _member;
-    private volatile GroupTarget _target;
-    private volatile CommitIdentity? _stamp;
+    private volatile TargetAssignment _target;
+    private volatile CommitIdentity? _identity;
     private RaftLogException? _failure;
     private Task? _running;
-    private bool _isEnding;
+    private bool _isClosing;
 
     /// <summary>The timestamp at which the session expires; null if no session is running.</summary>
     private long? _sessionEndsAt;
@@ -50,17 +50,17 @@ internal sealed class GroupMembership : IMembership
     /// <param name="client">The client.</param>
     /// <param name="settings">The group settings.</param>
     /// <param name="coordinator">Finds the coordinator.</param>
-    /// <param name="news">Signaled on each new target assignment and on failure.</param>
+    /// <param name="changed">Signaled on each new target assignment and on failure.</param>
     /// <param name="pollTimer">Detects that the application has stopped requesting records, so that the member leaves the group.</param>
-    internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal news, PollTimer pollTimer)
+    internal GroupMembership(RaftLogClient client, GroupSettings settings, Coordinator coordinator, AsyncSignal changed, PollTimer pollTimer)
     {
-        (_client, _settings, _coordinator, _news, _pollTimer) = (client, settings, coordinator, news, pollTimer);
+        (_client, _settings, _coordinator, _changed, _pollTimer) = (client, settings, coordinator, changed, pollTimer);
         _log = ConsumerLog.Of(client);
         _connections = new ConnectionSet(client.Services);
         _calls = new BrokerCalls(client.Options, _connections);
 
         // A hosted handler reports missing topics itself.
-        _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.LookTimeout, client.Options.TimeProvider);
+        _topics = new TopicCheck(settings.IsHosted ? [] : settings.Topics, client.Calls.ProbeTimeout, client.Options.TimeProvider);
         _pattern = settings.Pattern is { } pattern ? new TopicPatternMonitor(client, settings, pattern) : null;
         _member = settings.IsClassic
             ? new ClassicProtocolMember(settings, () => client.Metadata.View)
@@ -70,9 +70,9 @@ internal sealed class GroupMembership : IMembership
             static state => ((GroupMembership)state!).ExpireSession(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    public GroupTarget Target => _target;
+    public TargetAssignment Target => _target;
 
-    public CommitIdentity? Stamp => _stamp;
+    public CommitIdentity? Identity => _identity;
 
     public void Resume()
     {
@@ -88,14 +88,14 @@ internal sealed class GroupMembership : IMembership
         throw failure;
     }
 
-    public GroupTarget Pursue()
+    public TargetAssignment BeginReconciliation()
     {
-        lock (_gate) return _member.Pursue();
+        lock (_gate) return _member.BeginReconciliation();
     }
 
-    public void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held)
+    public void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions)
     {
-        lock (_gate) _member.Hold(reached, held);
+        lock (_gate) _member.ReportOwned(reconciled, ownedPartitions);
         Publish();
         _wake.Set();
     }
@@ -105,9 +105,9 @@ internal sealed class GroupMembership : IMembership
     {
         lock (_gate)
         {
-            if (_isEnding) return;
-            _isEnding = true;
-            _member.Leave(isForGood: true);
+            if (_isClosing) return;
+            _isClosing = true;
+            _member.Leave(isPermanent: true);
         }
 
         await _leaving.CancelAsync().ConfigureAwait(false);
@@ -119,13 +119,13 @@ internal sealed class GroupMembership : IMembership
     /// <summary>Stops without notifying the group, like a process crash.</summary>
     internal async ValueTask AbandonAsync()
     {
-        lock (_gate) _isEnding = true;
-        await _end.CancelAsync().ConfigureAwait(false);
+        lock (_gate) _isClosing = true;
+        await _shutdown.CancelAsync().ConfigureAwait(false);
         if (_running is { } running) await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _sessionTimer.DisposeAsync().ConfigureAwait(false);
         _connections.Dispose();
         _leaving.Dispose();
-        _end.Dispose();
+        _shutdown.Dispose();
     }
 
     private async Task SuperviseAsync()
@@ -136,61 +136,61 @@ internal sealed class GroupMembership : IMembership
         {
             await RunAsync().ConfigureAwait(false);
         }
-        catch (Exception e) when (!_end.IsCancellationRequested)
+        catch (Exception e) when (!_shutdown.IsCancellationRequested)
         {
             // Error boundary: this loop is not awaited, so pass the failure to the consumer, whose next call restarts the loop.
             var problem = new Problem(ErrorCode.UnknownServerError, null, e.Message, e);
             lock (_gate) (_running, _failure) = (null, new RaftLogException($"Membership in group {_settings.GroupId}", problem, TimeSpan.Zero));
-            _news.Set();
+            _changed.Set();
         }
     }
 
     private async Task RunAsync()
     {
         var time = _client.Options.TimeProvider;
-        var answeredAt = time.GetTimestamp();
+        var respondedAt = time.GetTimestamp();
         RetryDeadline? retryDeadline = null;
         while (true)
         {
             var woken = _wake.Next;
 
             // Only joining has a deadline, because an application call is waiting for it.
-            var joining = _stamp is null ? retryDeadline ??= NewRetryDeadline() : null;
-            await LookForTopicsAsync(joining).ConfigureAwait(false);
+            var joining = _identity is null ? retryDeadline ??= NewRetryDeadline() : null;
+            await RefreshTopicsAsync(joining).ConfigureAwait(false);
             IWireMessage? request;
-            TimeSpan rest;
+            TimeSpan remaining;
             lock (_gate)
             {
-                LeaveIfSilent();
-                rest = _member.Interval - time.GetElapsedTime(answeredAt);
-                request = _member.Next(isDue: rest <= TimeSpan.Zero);
+                LeaveOnPollTimeout();
+                remaining = _member.Interval - time.GetElapsedTime(respondedAt);
+                request = _member.NextRequest(isDue: remaining <= TimeSpan.Zero);
                 _isRequestStale = false;
                 if (_member.HasLeft) return;
 
                 // After losing membership, the member sends nothing until the consumer releases its partitions, however long that takes.
-                if (rest <= TimeSpan.Zero) rest = _member.Interval;
+                if (remaining <= TimeSpan.Zero) remaining = _member.Interval;
             }
 
             Publish();
             if (request is null)
             {
                 if (joining is not null) retryDeadline = null;
-                await AsyncSignal.WaitAsync(woken, rest, time).ConfigureAwait(false);
+                await AsyncSignal.WaitAsync(woken, remaining, time).ConfigureAwait(false);
                 continue;
             }
 
             var problem = await TryExchangeAsync(request, joining).ConfigureAwait(false);
             Publish();
-            answeredAt = time.GetTimestamp();
+            respondedAt = time.GetTimestamp();
             if (problem is null)
             {
                 retryDeadline = null;
                 continue;
             }
 
-            if (_isEnding) return;
+            if (_isClosing) return;
             retryDeadline ??= NewRetryDeadline();
-            if (await PauseAsync(retryDeadline, problem, woken).ConfigureAwait(false)) continue;
+            if (await BackOffAsync(retryDeadline, problem, woken).ConfigureAwait(false)) continue;
             retryDeadline = null;
         }
     }
@@ -198,14 +198,14 @@ internal sealed class GroupMembership : IMembership
     private RetryDeadline NewRetryDeadline() => new($"Joining group {_settings.GroupId}", _client.Options.CallTimeout, _client.Options);
 
     /// <summary>Refreshes the metadata of the subscribed topics and logs those that do not exist.</summary>
-    private async Task LookForTopicsAsync(RetryDeadline? retryDeadline)
+    private async Task RefreshTopicsAsync(RetryDeadline? retryDeadline)
     {
         foreach (var topic in _settings.Topics) _client.Metadata.TryGetTopic(topic, out _);
         try
         {
             // A classic leader assigns the topics that a join names, so a join must not name a deleted one.
             var isJoining = _member is ClassicProtocolMember { IsAboutToJoin: true };
-            if (_pattern is not null && !_isEnding && await _pattern.RefreshAsync(isJoining, retryDeadline, _end.Token).ConfigureAwait(false) is { } topics)
+            if (_pattern is not null && !_isClosing && await _pattern.RefreshAsync(isJoining, retryDeadline, _shutdown.Token).ConfigureAwait(false) is { } topics)
             {
                 _settings = _settings with { Topics = topics };
                 lock (_gate) _member.Subscribe(topics);
@@ -213,8 +213,8 @@ internal sealed class GroupMembership : IMembership
 
             string[] wanted = [.. _member.MissingTopics.Union(_topics.Unseen)];
             if (wanted.Length == 0) return;
-            var answer = await _client.Metadata.AskAsync(wanted, mayCreate: false, _end.Token, retryDeadline).ConfigureAwait(false);
-            foreach (var topic in _topics.Take(answer)) ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
+            var response = await _client.Metadata.RequestAsync(wanted, mayCreate: false, _shutdown.Token, retryDeadline).ConfigureAwait(false);
+            foreach (var topic in _topics.FindMissing(response)) ConsumerLog.NoTopic(_log, _settings.GroupId, topic);
         }
         catch (CallFailedException)
         {
@@ -223,12 +223,12 @@ internal sealed class GroupMembership : IMembership
     }
 
     /// <summary>Leaves the group if the application is stuck or has abandoned the consumer, so that other members get its partitions.</summary>
-    private void LeaveIfSilent()
+    private void LeaveOnPollTimeout()
     {
-        var silence = _pollTimer.Look();
-        if (_settings.IsHosted || silence <= _settings.RebalanceTimeout || _member.Stamp is null || _isEnding) return;
-        ConsumerLog.LeavesBecauseSilent(_log, _settings.GroupId, silence);
-        _member.Leave(isForGood: false);
+        var idleTime = _pollTimer.MeasureIdleTime();
+        if (_settings.IsHosted || idleTime <= _settings.RebalanceTimeout || _member.Identity is null || _isClosing) return;
+        ConsumerLog.LeavesBecauseSilent(_log, _settings.GroupId, idleTime);
+        _member.Leave(isPermanent: false);
     }
 
     /// <summary>Sends a request and passes the response to the member.</summary>
@@ -240,22 +240,22 @@ internal sealed class GroupMembership : IMembership
         try
         {
             // Connect with the short timeout first, because JoinGroup and SyncGroup have a much longer one.
-            var connection = joining is null ? null : await _coordinator.ConnectAsync(_calls, timeout, joining, _end.Token).ConfigureAwait(false);
+            var connection = joining is null ? null : await _coordinator.ConnectAsync(_calls, timeout, joining, _shutdown.Token).ConfigureAwait(false);
             switch (request)
             {
                 case ConsumerGroupHeartbeatRequest heartbeat:
-                    if (connection is not null && !OffersConsumerProtocol(connection.Versions)) return TurnClassic();
-                    var refusal = await ExchangeAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
+                    if (connection is not null && !OffersConsumerProtocol(connection.Versions)) return FallBackToClassic();
+                    var rejection = await ExchangeAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(
                         _calls, heartbeat, joining?.Limit(timeout) ?? timeout).ConfigureAwait(false);
 
                     // These errors mean a classic group that cannot be converted.
-                    return _stamp is null && refusal?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound ? TurnClassic() : refusal;
+                    return _identity is null && rejection?.Code is ErrorCode.UnsupportedVersion or ErrorCode.GroupIdNotFound ? FallBackToClassic() : rejection;
 
                 // The coordinator holds these two responses until all members have joined.
                 case JoinGroupRequest join:
-                    return await WaitForOthersAsync<JoinGroupRequest, JoinGroupResponse>(join).ConfigureAwait(false);
+                    return await ExchangeRebalanceAsync<JoinGroupRequest, JoinGroupResponse>(join).ConfigureAwait(false);
                 case SyncGroupRequest sync:
-                    return await WaitForOthersAsync<SyncGroupRequest, SyncGroupResponse>(sync).ConfigureAwait(false);
+                    return await ExchangeRebalanceAsync<SyncGroupRequest, SyncGroupResponse>(sync).ConfigureAwait(false);
                 case HeartbeatRequest beat:
                     return await ExchangeAsync<HeartbeatRequest, HeartbeatResponse>(_calls, beat, timeout).ConfigureAwait(false);
 
@@ -268,12 +268,12 @@ internal sealed class GroupMembership : IMembership
         }
         catch (CallFailedException e)
         {
-            lock (_gate) _member.Miss();
+            lock (_gate) _member.OnRequestFailed();
             return e.Problem;
         }
     }
 
-    private async Task<Problem?> WaitForOthersAsync<TRequest, TResponse>(TRequest request)
+    private async Task<Problem?> ExchangeRebalanceAsync<TRequest, TResponse>(TRequest request)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -282,7 +282,7 @@ internal sealed class GroupMembership : IMembership
             var timeout = _client.Options.RequestTimeout + _settings.RebalanceTimeout;
             return await ExchangeAsync<TRequest, TResponse>(_calls, request, timeout, _leaving.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!_end.IsCancellationRequested)
+        catch (OperationCanceledException) when (!_shutdown.IsCancellationRequested)
         {
             // Cancelled by shutdown. The next request leaves the group.
             return null;
@@ -290,15 +290,15 @@ internal sealed class GroupMembership : IMembership
     }
 
     /// <summary>Requires heartbeat version 1, in which clients generate their member ids.</summary>
-    private static bool OffersConsumerProtocol(OfferedVersions versions) =>
+    private static bool OffersConsumerProtocol(BrokerApiVersions versions) =>
         versions.HasFeature("group.version") && versions.TryChoose(ApiKey.ConsumerGroupHeartbeat, out var version, out _) && version >= 1;
 
-    private Problem? TurnClassic()
+    private Problem? FallBackToClassic()
     {
         lock (_gate)
         {
             _member = new ClassicProtocolMember(_settings, () => _client.Metadata.View);
-            if (_isEnding) _member.Leave(isForGood: true);
+            if (_isClosing) _member.Leave(isPermanent: true);
         }
 
         return null;
@@ -308,20 +308,20 @@ internal sealed class GroupMembership : IMembership
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, _end.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, _shutdown.Token);
         var sentAt = _client.Options.TimeProvider.GetTimestamp();
-        using var answer = await _coordinator.AskAsync<TRequest, TResponse>(calls, request, timeout, either.Token).ConfigureAwait(false);
+        using var response = await _coordinator.RequestAsync<TRequest, TResponse>(calls, request, timeout, linked.Token).ConfigureAwait(false);
         Problem? problem;
         lock (_gate)
         {
             if (_isRequestStale) return null;
-            problem = _member.Receive(answer.Body);
+            problem = _member.Receive(response.Body);
 
             // The coordinator restarts the session when a heartbeat arrives, and when it responds to a join or sync.
             if (problem is null) RenewSession(request is JoinGroupRequest or SyncGroupRequest ? _client.Options.TimeProvider.GetTimestamp() : sentAt);
         }
 
-        if (problem is not null) _coordinator.Judge(problem.Code);
+        if (problem is not null) _coordinator.InvalidateOnError(problem.Code);
         return problem;
     }
 
@@ -336,23 +336,23 @@ internal sealed class GroupMembership : IMembership
         ArmSessionTimer(time.GetElapsedTime(time.GetTimestamp(), _sessionEndsAt.Value));
     }
 
-    private void ArmSessionTimer(TimeSpan rest) => _sessionTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(rest.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+    private void ArmSessionTimer(TimeSpan remaining) => _sessionTimer.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(remaining.TotalMilliseconds))), Timeout.InfiniteTimeSpan);
 
     private void ExpireSession()
     {
         var time = _client.Options.TimeProvider;
         lock (_gate)
         {
-            if (_isEnding || _member.Stamp is null || _sessionEndsAt is not { } end) return;
-            var rest = time.GetElapsedTime(time.GetTimestamp(), end);
-            if (rest > TimeSpan.Zero)
+            if (_isClosing || _member.Identity is null || _sessionEndsAt is not { } end) return;
+            var remaining = time.GetElapsedTime(time.GetTimestamp(), end);
+            if (remaining > TimeSpan.Zero)
             {
-                ArmSessionTimer(rest);
+                ArmSessionTimer(remaining);
                 return;
             }
 
             // A classic member without partitions may wait longer than a session for the others to join.
-            if (_member is ClassicProtocolMember { IsJoiningEmptyHanded: true }) return;
+            if (_member is ClassicProtocolMember { IsJoiningWithoutPartitions: true }) return;
             (_sessionEndsAt, _isRequestStale, _isRejoining) = (null, true, true);
             _member.Expire();
         }
@@ -362,19 +362,19 @@ internal sealed class GroupMembership : IMembership
     }
 
     /// <summary>Backs off before a retry. Returns false once retries are exhausted and the failure is logged or passed to the consumer.</summary>
-    private async ValueTask<bool> PauseAsync(RetryDeadline retryDeadline, Problem problem, Task woken)
+    private async ValueTask<bool> BackOffAsync(RetryDeadline retryDeadline, Problem problem, Task woken)
     {
         try
         {
             // A crashed static member's instance id is released when its session expires.
             if (!problem.IsRetriable && problem.Code != ErrorCode.UnreleasedInstanceId) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, _end.Token).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, _shutdown.Token).ConfigureAwait(false);
             return true;
         }
         catch (RaftLogException e)
         {
             // Keep reading until the session times out, because the partition leaders may still be reachable.
-            if (_stamp is not null && problem.IsRetriable)
+            if (_identity is not null && problem.IsRetriable)
             {
                 ConsumerLog.CoordinatorUnreachable(_log, _settings.GroupId, e.Message);
                 return false;
@@ -388,8 +388,8 @@ internal sealed class GroupMembership : IMembership
             }
 
             lock (_gate) _failure = e;
-            _news.Set();
-            await woken.WaitAsync(_end.Token).ConfigureAwait(false);
+            _changed.Set();
+            await woken.WaitAsync(_shutdown.Token).ConfigureAwait(false);
             return false;
         }
     }
@@ -398,12 +398,12 @@ internal sealed class GroupMembership : IMembership
     {
         lock (_gate)
         {
-            _stamp = _member.Stamp;
-            if (_stamp is not null) _isRejoining = false;
+            _identity = _member.Identity;
+            if (_identity is not null) _isRejoining = false;
             if (ReferenceEquals(_member.Target, _target)) return;
             _target = _member.Target;
         }
 
-        _news.Set();
+        _changed.Set();
     }
 }

@@ -17,7 +17,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogger _log = ConsumerLog.Of(client);
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _commitLock = new(1);
     private long _renewedAt = client.Options.TimeProvider.GetTimestamp();
 
     internal string GroupId => settings.GroupId;
@@ -50,8 +50,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
 
         if (startAt is null) return started;
-        using var limit = new CancellationTokenSource(client.Calls.LookTimeout, client.Options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
+        using var limit = new CancellationTokenSource(client.Calls.ProbeTimeout, client.Options.TimeProvider);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         var lookups = started.Where(static p => p.Committed < 0)
             .GroupBy(p => (p.Id.Topic, HasLeader: client.Metadata.View.TryGetLeader(p.Id.Name, out _)))
             .Select(group => FindStartsAsync(group.Key.Topic, [.. group]));
@@ -62,8 +62,8 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         {
             try
             {
-                var starts = await OffsetLookup.FindAsync(client, topic, startAt, either.Token, [.. fresh.Select(static p => p.Id.Partition)], isolation).ConfigureAwait(false);
-                foreach (var partition in fresh) partition.MoveTo(starts[partition.Id.Partition]);
+                var starts = await OffsetLookup.FindAsync(client, topic, startAt, linked.Token, [.. fresh.Select(static p => p.Id.Partition)], isolation).ConfigureAwait(false);
+                foreach (var partition in fresh) partition.ResetTo(starts[partition.Id.Partition]);
             }
             catch (Exception e) when (!ct.IsCancellationRequested && e is OperationCanceledException or RaftLogException { IsRetriable: true })
             {
@@ -85,11 +85,11 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal async Task CommitAsync(IReadOnlyCollection<OwnedPartition> partitions, TimeSpan limit, CancellationToken ct, bool isRequested = false)
     {
         var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", limit, client.Options);
-        await _turn.WaitAsync(ct).ConfigureAwait(false);
+        await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
             var time = client.Options.TimeProvider;
-            var unchanged = membership.Stamp == CommitIdentity.NoMember && !IsTransactional
+            var unchanged = membership.Identity == CommitIdentity.NoMember && !IsTransactional
                 ? partitions.Where(p => MayCommit(p) && p.Committed >= 0 && p.Committable == p.Committed).ToList()
                 : [];
             var hasSent = await SendAsync(partitions, static p => p.Committable, isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
@@ -103,7 +103,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         }
         finally
         {
-            _turn.Release();
+            _commitLock.Release();
         }
     }
 
@@ -112,14 +112,14 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal async Task CommitExactlyAsync(Dictionary<OwnedPartition, long> offsets, CancellationToken ct)
     {
         var retryDeadline = new RetryDeadline($"Committing offsets of group {settings.GroupId}", client.Options.CallTimeout, client.Options);
-        await _turn.WaitAsync(ct).ConfigureAwait(false);
+        await _commitLock.WaitAsync(ct).ConfigureAwait(false);
         try
         {
             await SendAsync(offsets.Keys, p => Math.Max(offsets[p], p.Committed), isRenewal: false, retryDeadline, ct).ConfigureAwait(false);
         }
         finally
         {
-            _turn.Release();
+            _commitLock.Release();
         }
     }
 
@@ -127,9 +127,9 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
     internal TxnOffsetCommitRequest? RequestFor(IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets)
     {
         // Read the epoch before checking ownership. The epoch advances only after a revocation, and the coordinator accepts it for any partition.
-        if (membership.Stamp is not { } stamp || membership.Target.IsLost || offsets.Any(o => !MayCommit(o.Partition))) return null;
+        if (membership.Identity is not { } identity || membership.Target.IsLost || offsets.Any(o => !MayCommit(o.Partition))) return null;
         var request = new TxnOffsetCommitRequest
-        { GroupId = GroupId, MemberId = stamp.MemberId, GenerationId = stamp.Epoch, GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId };
+        { GroupId = GroupId, MemberId = identity.MemberId, GenerationId = identity.Epoch, GroupInstanceId = identity.Epoch < 0 ? null : settings.InstanceId };
         foreach (var topic in offsets.GroupBy(static o => o.Partition.Id.Topic))
         {
             var rows = topic.Select(static o => new TxnOffsetCommitRequest.Partition { PartitionIndex = o.Partition.Id.Partition, CommittedOffset = o.Offset });
@@ -139,19 +139,19 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         return request;
     }
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose() => _commitLock.Dispose();
 
     /// <summary>Returns true if the member epoch is changing, so that the commit should be retried with the new epoch.</summary>
-    internal static bool IsBetweenEpochs(ErrorCode code) =>
+    internal static bool IsRebalanceError(ErrorCode code) =>
         code is ErrorCode.StaleMemberEpoch or ErrorCode.IllegalGeneration or ErrorCode.RebalanceInProgress;
 
     /// <summary>A commit by name would store the offset of a deleted topic for its successor, whose first records would then be skipped.</summary>
-    private bool MayCommit(OwnedPartition partition) => !partition.IsGone && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
+    private bool MayCommit(OwnedPartition partition) => !partition.IsUnassigned && !client.Metadata.View.IsRecreated(partition.Id.Topic, partition.TopicId);
 
-    private bool IsTooLate(ErrorCode code, CommitIdentity? stamp) =>
+    private bool IsOwnershipLost(ErrorCode code, CommitIdentity? identity) =>
         code is ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
-        || (stamp != CommitIdentity.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
-        || (code == ErrorCode.IllegalGeneration && stamp == membership.Stamp);
+        || (identity != CommitIdentity.NoMember && code is ErrorCode.UnknownMemberId or ErrorCode.FencedMemberEpoch or ErrorCode.FencedInstanceId)
+        || (code == ErrorCode.IllegalGeneration && identity == membership.Identity);
 
     /// <summary>Commits the offsets that have changed; for a renewal, the others too. False if there were none.</summary>
     private async Task<bool> SendAsync(
@@ -162,29 +162,29 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             var due = partitions.Where(p => MayCommit(p) && (!IsTransactional || p.Committed < 0)).Select(p => (Partition: p, Offset: offsetOf(p)))
                 .Where(p => isRenewal || p.Offset != p.Partition.Committed).ToList();
             if (due.Count == 0) return false;
-            var stamp = membership.Stamp;
-            var problem = stamp is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, stamp, retryDeadline, ct).ConfigureAwait(false);
+            var identity = membership.Identity;
+            var problem = identity is null ? new Problem(ErrorCode.UnknownMemberId) : await TryCommitAsync(due, identity, retryDeadline, ct).ConfigureAwait(false);
             if (problem is null) return true;
-            if (IsTooLate(problem.Code, stamp))
+            if (IsOwnershipLost(problem.Code, identity))
             {
                 ConsumerLog.CommitTooLate(_log, settings.GroupId, string.Join(", ", due.Select(static p => p.Partition.Id.Name)), problem.Code);
                 return true;
             }
 
             if (problem.Code == ErrorCode.UnknownMemberId) problem = problem with { Remedy = SharedGroupRemedy };
-            if (!problem.IsRetriable && !IsBetweenEpochs(problem.Code)) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            if (!problem.IsRetriable && !IsRebalanceError(problem.Code)) throw retryDeadline.Failure(problem);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 
-    private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, CommitIdentity stamp, RetryDeadline retryDeadline, CancellationToken ct)
+    private async Task<Problem?> TryCommitAsync(List<(OwnedPartition Partition, long Offset)> due, CommitIdentity identity, RetryDeadline retryDeadline, CancellationToken ct)
     {
         var request = new OffsetCommitRequest
         {
             GroupId = settings.GroupId,
-            MemberId = stamp.MemberId,
-            GenerationIdOrMemberEpoch = stamp.Epoch,
-            GroupInstanceId = stamp.Epoch < 0 ? null : settings.InstanceId,
+            MemberId = identity.MemberId,
+            GenerationIdOrMemberEpoch = identity.Epoch,
+            GroupInstanceId = identity.Epoch < 0 ? null : settings.InstanceId,
             Topics =
             [
                 .. due.GroupBy(static p => (p.Partition.Id.Topic, p.Partition.TopicId)).Select(static t => new OffsetCommitRequest.Topic
@@ -197,9 +197,9 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
         };
         try
         {
-            using var answer = await coordinator.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+            using var response = await coordinator.RequestAsync<OffsetCommitRequest, OffsetCommitResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
-            foreach (var topic in answer.Body.Topics)
+            foreach (var topic in response.Body.Topics)
             {
                 foreach (var row in topic.Partitions)
                 {
@@ -209,7 +209,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
                 }
             }
 
-            if (problem is not null) coordinator.Judge(problem.Code);
+            if (problem is not null) coordinator.InvalidateOnError(problem.Code);
             return problem;
         }
         catch (CallFailedException e)
@@ -258,13 +258,13 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             {
                 var connection = await coordinator.ConnectAsync(client.Calls, client.Options.RequestTimeout, retryDeadline, ct).ConfigureAwait(false);
                 request.RequireStable = connection.Versions.TryChoose(ApiKey.OffsetFetch, out var version, out _) && version >= FirstStableVersion;
-                using var answer = await coordinator.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
-                var rows = answer.Body.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)).ToList();
-                var code = answer.Body.ErrorCode != ErrorCode.None
-                    ? answer.Body.ErrorCode
+                using var response = await coordinator.RequestAsync<OffsetFetchRequest, OffsetFetchResponse>(client.Calls, request, client.Options.RequestTimeout, ct, retryDeadline).ConfigureAwait(false);
+                var rows = response.Body.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Partition: new TopicPartition(t.Name, p.PartitionIndex), Row: p)).ToList();
+                var code = response.Body.ErrorCode != ErrorCode.None
+                    ? response.Body.ErrorCode
                     : rows.Find(static p => p.Row.ErrorCode != ErrorCode.None).Row?.ErrorCode ?? ErrorCode.None;
                 if (code == ErrorCode.None) return rows.ToDictionary(static p => p.Partition, static p => p.Row.CommittedOffset);
-                coordinator.Judge(code);
+                coordinator.InvalidateOnError(code);
                 problem = new Problem(code);
             }
             catch (CallFailedException e)
@@ -273,7 +273,7 @@ internal sealed class GroupOffsets(RaftLogClient client, GroupSettings settings,
             }
 
             if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

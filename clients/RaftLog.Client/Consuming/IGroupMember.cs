@@ -7,10 +7,10 @@ namespace RaftLog.Client.Consuming;
 internal interface IGroupMember
 {
     /// <summary>The target assignment. Each change creates a new object.</summary>
-    GroupTarget Target { get; }
+    TargetAssignment Target { get; }
 
     /// <summary>The member id and epoch for commits; null while not a member.</summary>
-    CommitIdentity? Stamp { get; }
+    CommitIdentity? Identity { get; }
 
     /// <summary>The delay between a response and the next heartbeat.</summary>
     TimeSpan Interval { get; }
@@ -26,27 +26,27 @@ internal interface IGroupMember
 
     /// <summary>Returns the next request, or null if there is nothing to send.</summary>
     /// <param name="isDue">True if <see cref="Interval"/> has elapsed.</param>
-    IWireMessage? Next(bool isDue);
+    IWireMessage? NextRequest(bool isDue);
 
     /// <summary>Handles the response to the last request.</summary>
     /// <returns>The coordinator's error; null on success, or if the member handles the error itself.</returns>
-    Problem? Receive(IWireMessage answer);
+    Problem? Receive(IWireMessage message);
 
     /// <summary>Records that the last request got no response, and may or may not have arrived.</summary>
-    void Miss();
+    void OnRequestFailed();
 
     /// <summary>The session has timed out, so the partitions may have other owners. The caller discards the response to a request that is in flight.</summary>
     void Expire();
 
     /// <summary>Returns the newest target and records that the consumer is applying it.</summary>
-    GroupTarget Pursue();
+    TargetAssignment BeginReconciliation();
 
     /// <summary>Records a change in the partitions that the consumer owns.</summary>
-    /// <param name="reached">The target that the consumer applied.</param>
-    /// <param name="held">All partitions that the consumer now owns.</param>
-    void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held);
+    /// <param name="reconciled">The target that the consumer applied.</param>
+    /// <param name="ownedPartitions">All partitions that the consumer now owns.</param>
+    void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions);
 
     /// <summary>Leaves the group.</summary>
-    /// <param name="isForGood">False to rejoin once the consumer has released its partitions.</param>
-    void Leave(bool isForGood);
+    /// <param name="isPermanent">False to rejoin once the consumer has released its partitions.</param>
+    void Leave(bool isPermanent);
 }

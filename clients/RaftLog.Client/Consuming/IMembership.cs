@@ -4,20 +4,20 @@ namespace RaftLog.Client.Consuming;
 internal interface IMembership : IAsyncDisposable
 {
     /// <summary>The target assignment. Changes are announced through the signal passed at construction.</summary>
-    GroupTarget Target { get; }
+    TargetAssignment Target { get; }
 
     /// <summary>The member id and epoch for commits; null while commits are not allowed.</summary>
-    CommitIdentity? Stamp { get; }
+    CommitIdentity? Identity { get; }
 
     /// <summary>Starts the membership, or resumes it after a failure.</summary>
     /// <exception cref="RaftLogException">The membership has failed since the last call.</exception>
     void Resume();
 
     /// <summary>Returns the newest target and records that the consumer is applying it.</summary>
-    GroupTarget Pursue();
+    TargetAssignment BeginReconciliation();
 
     /// <summary>Records a change in the partitions that the consumer owns.</summary>
-    /// <param name="reached">The target that the consumer applied.</param>
-    /// <param name="held">All partitions that the consumer now owns.</param>
-    void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held);
+    /// <param name="reconciled">The target that the consumer applied.</param>
+    /// <param name="ownedPartitions">All partitions that the consumer now owns.</param>
+    void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions);
 }

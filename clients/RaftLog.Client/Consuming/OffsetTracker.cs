@@ -17,7 +17,7 @@ internal sealed class OffsetTracker
     private long[] _offsets = new long[16];
     private int _first;
     private int _count;
-    private Action? _whenRoom;
+    private Action? _onCapacity;
 
     internal bool IsEmpty
     {
@@ -32,7 +32,7 @@ internal sealed class OffsetTracker
     {
         get
         {
-            lock (_gate) return _whenRoom is not null;
+            lock (_gate) return _onCapacity is not null;
         }
     }
 
@@ -44,15 +44,15 @@ internal sealed class OffsetTracker
 
     /// <summary>Like <see cref="Begin"/>, but fails if <see cref="UnfinishedMax"/> records are already tracked.</summary>
     /// <param name="offset">The record's offset.</param>
-    /// <param name="whenRoom">If this call fails, invoked once when there is room again.</param>
+    /// <param name="onCapacity">If this call fails, invoked once when there is room again.</param>
     /// <param name="alone">True to fail if any record is unfinished.</param>
-    internal bool TryBegin(long offset, Action whenRoom, bool alone = false)
+    internal bool TryBegin(long offset, Action onCapacity, bool alone = false)
     {
         lock (_gate)
         {
             if (_count < (alone ? 1 : UnfinishedMax)) Add(offset);
-            else _whenRoom = whenRoom;
-            return _whenRoom is null;
+            else _onCapacity = onCapacity;
+            return _onCapacity is null;
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class OffsetTracker
     internal bool Finish(long offset, out long next)
     {
         next = -1;
-        Action? whenRoom;
+        Action? onCapacity;
         lock (_gate)
         {
             var at = Find(offset);
@@ -77,10 +77,10 @@ internal sealed class OffsetTracker
                 _count--;
             }
 
-            (whenRoom, _whenRoom) = (_whenRoom, null);
+            (onCapacity, _onCapacity) = (_onCapacity, null);
         }
 
-        whenRoom?.Invoke();
+        onCapacity?.Invoke();
         return true;
     }
 

@@ -14,7 +14,7 @@ internal sealed class OwnedPartition
     /// <summary>Earlier <c>PartitionFetchState</c> objects that ended at an undeserializable record with records still unacknowledged, oldest first.</summary>
     private volatile PartitionFetchState[] _unacknowledged = [];
     private volatile bool _isPaused;
-    private volatile bool _isGone;
+    private volatile bool _isUnassigned;
     private long _endOffset = UnknownOffset;
 
     internal OwnedPartition(GroupPartition id, Guid topicId, long start, long committed)
@@ -31,7 +31,7 @@ internal sealed class OwnedPartition
     internal PartitionFetchState FetchState => _fetchState;
 
     /// <summary>True once delivery has stopped because the partition is revoked or lost. A seek ends a <see cref="FetchState"/> too, but replaces it first.</summary>
-    internal bool IsEnding => _fetchState is { IsOver: true } ended && ended == _fetchState;
+    internal bool IsEnding => _fetchState is { IsEnded: true } ended && ended == _fetchState;
 
     /// <summary>True if the application has paused the partition.</summary>
     internal bool IsPaused
@@ -41,10 +41,10 @@ internal sealed class OwnedPartition
     }
 
     /// <summary>True once the partition is revoked or lost. This consumer must no longer commit its offset.</summary>
-    internal bool IsGone
+    internal bool IsUnassigned
     {
-        get => _isGone;
-        set => _isGone = value;
+        get => _isUnassigned;
+        set => _isUnassigned = value;
     }
 
     /// <summary>True once revocation has begun. The partition stays owned until its running handlers finish.</summary>
@@ -53,7 +53,7 @@ internal sealed class OwnedPartition
     /// <summary>
     /// True once its start offset is known. Before that, the application could produce records that the lookup of the start would skip.
     /// </summary>
-    internal bool HasStart => _fetchState.Proven != UnknownOffset;
+    internal bool HasStart => _fetchState.ProcessedOffset != UnknownOffset;
 
     /// <summary>
     /// True once <c>OnPartitionsAssigned</c> is invoked, even if it throws. Until then the partition is hidden from the application.
@@ -79,8 +79,8 @@ internal sealed class OwnedPartition
         get
         {
             // Read the two fields in the reverse of the order in which Seek writes them.
-            var proven = _fetchState.Proven;
-            return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.Proven, proven) : proven;
+            var processed = _fetchState.ProcessedOffset;
+            return Array.Find(_unacknowledged, static p => p.HasUnfinished) is { } earlier ? Math.Min(earlier.ProcessedOffset, processed) : processed;
         }
     }
 
@@ -100,7 +100,7 @@ internal sealed class OwnedPartition
     {
         var last = _fetchState;
         _unacknowledged = isExact && last.UnreadableOffset + 1 == offset ? [.. _unacknowledged.Append(last).Where(static p => p.HasUnfinished)] : [];
-        MoveTo(offset);
+        ResetTo(offset);
     }
 
     /// <summary>True if a response means this partition's topic. Depending on its version, a response has the name or the id.</summary>
@@ -109,7 +109,7 @@ internal sealed class OwnedPartition
     internal PartitionCursor NewCursor(long offset) => new(Id.Partition, offset, long.MaxValue) { Rotation = _rotation };
 
     /// <summary>Continues reading at the given offset.</summary>
-    internal void MoveTo(long offset)
+    internal void ResetTo(long offset)
     {
         var last = _fetchState;
         _fetchState = new PartitionFetchState(this, offset);

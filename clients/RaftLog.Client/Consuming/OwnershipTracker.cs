@@ -6,17 +6,17 @@ namespace RaftLog.Client.Consuming;
 /// </summary>
 internal sealed class OwnershipTracker
 {
-    private GroupTarget _pursued = GroupTarget.Nothing();
+    private TargetAssignment _reconciling = TargetAssignment.Empty();
 
     /// <summary>The partitions that the consumer last reported as owned.</summary>
-    internal IReadOnlyCollection<GroupPartition> Held { get; set; } = [];
+    internal IReadOnlyCollection<GroupPartition> Owned { get; set; } = [];
 
     /// <summary>Records the target that the consumer is now applying.</summary>
-    internal void Pursue(GroupTarget target) => _pursued = target;
+    internal void BeginReconciliation(TargetAssignment target) => _reconciling = target;
 
     /// <summary>Returns the union of the owned partitions, the target being applied, and the newest target.</summary>
-    internal HashSet<GroupPartition> With(GroupTarget newest) => [.. Held, .. _pursued.Partitions, .. newest.Partitions];
+    internal HashSet<GroupPartition> With(TargetAssignment newest) => [.. Owned, .. _reconciling.Partitions, .. newest.Partitions];
 
     /// <summary>Resets after all partitions were lost.</summary>
-    internal void Clear() => (Held, _pursued) = ([], GroupTarget.Nothing());
+    internal void Clear() => (Owned, _reconciling) = ([], TargetAssignment.Empty());
 }

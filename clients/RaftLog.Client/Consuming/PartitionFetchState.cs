@@ -11,9 +11,9 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     private const long QueuedBytesMax = 4 << 20;
 
     private readonly OffsetTracker _tracker = new();
-    private long _proven = start;
+    private long _processedOffset = start;
     private long _delivered = start;
-    private volatile bool _isOver;
+    private volatile bool _isEnded;
     private CancellationTokenSource? _ending;
 
     internal OwnedPartition Partition => partition;
@@ -24,7 +24,7 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     /// <summary>
     /// Tracks the batches that are in transactions. Only the read loop may use this property; other code gets the object from a batch.
     /// </summary>
-    internal BatchClaims Claims => field ??= new BatchClaims(this, Proven);
+    internal BatchClaims Claims => field ??= new BatchClaims(this, ProcessedOffset);
 
     /// <summary>With explicit acks, the offset of the undeserializable record at which reading stopped; otherwise null.</summary>
     internal long? UnreadableOffset { get; set; }
@@ -39,13 +39,13 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     internal bool IsBlocked { get; set; }
 
     /// <summary>True when no more of its records may be delivered.</summary>
-    internal bool IsOver => _isOver;
+    internal bool IsEnded => _isEnded;
 
     /// <summary>The lowest unacknowledged offset, which is the offset to commit.</summary>
-    internal long Proven => Volatile.Read(ref _proven);
+    internal long ProcessedOffset => Volatile.Read(ref _processedOffset);
 
     /// <summary>The offset after the delivered records, or the first unfinished offset if records finish out of order.</summary>
-    internal long Position => HasUnfinished ? Proven : Math.Max(Proven, Volatile.Read(ref _delivered));
+    internal long Position => HasUnfinished ? ProcessedOffset : Math.Max(ProcessedOffset, Volatile.Read(ref _delivered));
 
     /// <summary>True while delivered records still await <see cref="Finish"/>.</summary>
     internal bool HasUnfinished => !_tracker.IsEmpty;
@@ -57,19 +57,19 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     internal QueuedBytes Queued { get; } = new(QueuedBytesMax);
 
     /// <summary>Cancelled when no more records may be delivered, so that retries stop.</summary>
-    internal CancellationToken Ending
+    internal CancellationToken EndToken
     {
         get
         {
             var ending = LazyInitializer.EnsureInitialized(ref _ending, static () => new CancellationTokenSource());
-            if (_isOver) _ = ending.CancelAsync();
+            if (_isEnded) _ = ending.CancelAsync();
             return ending.Token;
         }
     }
 
     internal void End()
     {
-        _isOver = true;
+        _isEnded = true;
 
         // The Ending getter creates the token and then reads the flag. Here the order is reversed, so at least one side cancels.
         Interlocked.MemoryBarrier();
@@ -77,15 +77,15 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
     }
 
     /// <summary>Acknowledges all records before an offset.</summary>
-    internal void Prove(long next) => Volatile.Write(ref _proven, next);
+    internal void MarkProcessed(long next) => Volatile.Write(ref _processedOffset, next);
 
     /// <summary>Marks all records before an offset as delivered.</summary>
-    internal void Deliver(long next) => Volatile.Write(ref _delivered, next);
+    internal void MarkDelivered(long next) => Volatile.Write(ref _delivered, next);
 
     /// <summary>Acknowledges a record and all earlier records. Ignored unless this instance delivered the record.</summary>
-    internal void ProveThrough(long offset)
+    internal void MarkProcessedThrough(long offset)
     {
-        if (offset >= Proven && offset < Volatile.Read(ref _delivered)) Raise(offset + 1);
+        if (offset >= ProcessedOffset && offset < Volatile.Read(ref _delivered)) AdvanceProcessed(offset + 1);
     }
 
     /// <summary>Tracks a delivered record until <see cref="Finish"/> acknowledges it.</summary>
@@ -93,31 +93,31 @@ internal sealed class PartitionFetchState(OwnedPartition partition, long start)
 
     /// <summary>Like <see cref="Begin"/>, but fails if too many records were delivered since the first unfinished record.</summary>
     /// <param name="offset">The record's offset.</param>
-    /// <param name="whenRoom">Called when there is room again.</param>
+    /// <param name="onCapacity">Called when there is room again.</param>
     /// <param name="alone">True to fail if any record is unfinished.</param>
-    internal bool TryBegin(long offset, Action whenRoom, bool alone = false) => _tracker.TryBegin(offset, whenRoom, alone);
+    internal bool TryBegin(long offset, Action onCapacity, bool alone = false) => _tracker.TryBegin(offset, onCapacity, alone);
 
     /// <summary>Acknowledges a delivered record, possibly out of order.</summary>
     internal void Finish(long offset)
     {
-        if (_tracker.Finish(offset, out var next)) Raise(next);
+        if (_tracker.Finish(offset, out var next)) AdvanceProcessed(next);
     }
 
     /// <summary>Refetches starting at an offset.</summary>
     internal void Rewind(long offset)
     {
         Cursor = partition.NewCursor(offset);
-        if (offset < _delivered) Deliver(offset);
+        if (offset < _delivered) MarkDelivered(offset);
     }
 
-    /// <summary>Like <see cref="Prove"/>, but never lowers the offset, because concurrent callers may arrive out of order.</summary>
-    private void Raise(long next)
+    /// <summary>Like <see cref="MarkProcessed"/>, but never lowers the offset, because concurrent callers may arrive out of order.</summary>
+    private void AdvanceProcessed(long next)
     {
-        for (var proven = Proven; proven < next;)
+        for (var processed = ProcessedOffset; processed < next;)
         {
-            var seen = Interlocked.CompareExchange(ref _proven, next, proven);
-            if (seen == proven) return;
-            proven = seen;
+            var seen = Interlocked.CompareExchange(ref _processedOffset, next, processed);
+            if (seen == processed) return;
+            processed = seen;
         }
     }
 }

@@ -8,7 +8,7 @@ internal sealed class PollTimer(TimeProvider time)
 {
     private long _since = time.GetTimestamp();
     private volatile bool _isWaiting;
-    private volatile bool _hasBeat;
+    private volatile bool _hasProgress;
 
     /// <summary>Returns how long a handler has blocked its lane, which progress in other lanes would hide. Null unless handlers run.</summary>
     internal Func<TimeSpan>? BlockedTime { get; set; }
@@ -19,20 +19,20 @@ internal sealed class PollTimer(TimeProvider time)
     internal void SetWaiting(bool isWaiting)
     {
         _isWaiting = isWaiting;
-        Beat();
+        RecordProgress();
     }
 
     /// <summary>Records that the application requested a record or that a handler finished. Thread-safe.</summary>
-    internal void Beat()
+    internal void RecordProgress()
     {
-        if (!_hasBeat) _hasBeat = true;
+        if (!_hasProgress) _hasProgress = true;
     }
 
     /// <summary>Returns the time since a check last observed progress. Not thread-safe.</summary>
-    internal TimeSpan Look()
+    internal TimeSpan MeasureIdleTime()
     {
-        if (_hasBeat || _isWaiting) (_hasBeat, _since) = (false, time.GetTimestamp());
-        var (silence, blocked) = (time.GetElapsedTime(_since), BlockedTime?.Invoke() ?? TimeSpan.Zero);
-        return silence > blocked ? silence : blocked;
+        if (_hasProgress || _isWaiting) (_hasProgress, _since) = (false, time.GetTimestamp());
+        var (idleTime, blocked) = (time.GetElapsedTime(_since), BlockedTime?.Invoke() ?? TimeSpan.Zero);
+        return idleTime > blocked ? idleTime : blocked;
     }
 }

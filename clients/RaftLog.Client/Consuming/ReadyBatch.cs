@@ -9,5 +9,5 @@ namespace RaftLog.Client.Consuming;
 internal readonly record struct ReadyBatch(PartitionFetchState FetchState, PartitionCursor Cursor, FetchedBatch Batch)
 {
     /// <summary>False after a seek or rewind, or once the partition is no longer owned.</summary>
-    internal bool IsWanted => !FetchState.IsOver && ReferenceEquals(FetchState.Cursor, Cursor);
+    internal bool IsCurrent => !FetchState.IsEnded && ReferenceEquals(FetchState.Cursor, Cursor);
 }

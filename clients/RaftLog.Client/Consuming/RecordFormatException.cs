@@ -18,7 +18,7 @@ public sealed class RecordFormatException : Exception
 
     internal RecordFormatException(TopicPartition partition, long offset, Exception cause)
         : base($"The record at offset {offset} of {partition} cannot be deserialized: {cause.Message} {Advice(offset, cause)}", cause) =>
-        (Partition, Offset, IsRetriable) = (partition, offset, Outage.IsBehind(cause));
+        (Partition, Offset, IsRetriable) = (partition, offset, TransientFailure.IsCauseOf(cause));
 
     /// <summary>The record's partition.</summary>
     public TopicPartition Partition { get; }
@@ -40,7 +40,7 @@ public sealed class RecordFormatException : Exception
         return this;
     }
 
-    private static string Advice(long offset, Exception cause) => Outage.IsBehind(cause)
+    private static string Advice(long offset, Exception cause) => TransientFailure.IsCauseOf(cause)
         ? "A service that the deserializer needs is unavailable: retry the record later."
         : $"To skip it, set OnDeserializationError in a consumer's options, or continue at offset {offset + 1}.";
 }

@@ -14,12 +14,12 @@ internal sealed class TopicCheck(IEnumerable<string> topics, TimeSpan lagMax, Ti
 
     /// <summary>Applies a metadata response.</summary>
     /// <returns>The topics still missing after the propagation time. Each is returned only once.</returns>
-    internal List<string> Take(MetadataResponse answer)
+    internal List<string> FindMissing(MetadataResponse response)
     {
         _since ??= time.GetTimestamp();
         var isLate = time.GetElapsedTime(_since.Value) > lagMax;
         var missing = new List<string>();
-        foreach (var topic in answer.Topics)
+        foreach (var topic in response.Topics)
         {
             var isMissing = topic.ErrorCode is ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException;
             if (isMissing && !isLate) continue;

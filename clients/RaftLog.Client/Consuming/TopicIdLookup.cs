@@ -28,11 +28,11 @@ internal static class TopicIdLookup
             try
             {
                 var request = ClusterMetadata.RequestFor(unconfirmed, mayCreate: false);
-                using var response = await coordinator.AskAsync<MetadataRequest, MetadataResponse>(client.Calls, request, client.Options.RequestTimeout, ct, deadline).ConfigureAwait(false);
+                using var response = await coordinator.RequestAsync<MetadataRequest, MetadataResponse>(client.Calls, request, client.Options.RequestTimeout, ct, deadline).ConfigureAwait(false);
                 var other = response.Body.Topics.Find(topic => IsAnother(topic, ids.GetValueOrDefault(topic.Name ?? "")));
                 if (other is null) return ids;
                 problem = new Problem(ErrorCode.UnknownTopicId, Detail: $"The coordinator and another broker disagree on the id of topic {other.Name}.");
-                _ = client.Metadata.RenewAsync();
+                _ = client.Metadata.RefreshAsync();
             }
             catch (CallFailedException e)
             {
@@ -40,7 +40,7 @@ internal static class TopicIdLookup
             }
 
             if (!problem.IsRetriable) throw deadline.Failure(problem);
-            await deadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await deadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 

@@ -24,16 +24,16 @@ internal sealed class TopicPatternMonitor(RaftLogClient client, GroupSettings se
         if (!isDue && !isUrgent) return null;
         _listedAt = time.GetTimestamp();
         var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
-        using var answer = await client.Probes.AskAnyAsync<MetadataRequest, MetadataResponse>(view, request, ct, retryDeadline).ConfigureAwait(false);
+        using var response = await client.Probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(view, request, ct, retryDeadline).ConfigureAwait(false);
 
         // A broker that has just started knows neither brokers nor topics.
-        if (answer.Body.Brokers.Count == 0) return null;
-        var matches = pattern.Match(answer.Body);
+        if (response.Body.Brokers.Count == 0) return null;
+        var matches = pattern.Match(response.Body);
         if (_matches is not null && matches.SequenceEqual(_matches)) return null;
 
         // The member needs the ids and partitions of new topics in the client's metadata.
         string[] added = [.. matches.Except(_matches ?? [])];
-        if (added.Length > 0) await client.Metadata.AskAsync(added, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
+        if (added.Length > 0) await client.Metadata.RequestAsync(added, mayCreate: false, ct, retryDeadline).ConfigureAwait(false);
         _matches = matches;
         if (matches.Length == 0) ConsumerLog.PatternMatchesNothing(ConsumerLog.Of(client), settings.GroupId, pattern.Text);
         else ConsumerLog.PatternMatches(ConsumerLog.Of(client), settings.GroupId, pattern.Text, string.Join(", ", matches));

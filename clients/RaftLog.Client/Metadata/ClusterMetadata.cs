@@ -12,15 +12,15 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     private readonly Lock _gate = new();
     private readonly Dictionary<Lookup, Task<TopicView>> _lookups = [];
     private volatile ClusterView _view = ClusterView.Empty;
-    private Task _renewal = Task.CompletedTask;
-    private long _renewedAt = options.TimeProvider.GetTimestamp();
+    private Task _refresh = Task.CompletedTask;
+    private long _refreshedAt = options.TimeProvider.GetTimestamp();
 
     internal ClusterView View => _view;
 
     /// <summary>Finds a cached topic.</summary>
     internal bool TryGetTopic(string name, [NotNullWhen(true)] out TopicView? topic)
     {
-        RenewIfOld();
+        RefreshIfStale();
         return _view.Topics.TryGetValue(name, out topic) && !IsMissingFor(topic, MissingMax);
     }
 
@@ -75,12 +75,12 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         {
             try
             {
-                await AskAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
+                await RequestAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
                 break;
             }
             catch (CallFailedException e)
             {
-                await retryDeadline.PauseAsync(e.Problem, ct).ConfigureAwait(false);
+                await retryDeadline.BackOffAsync(e.Problem, ct).ConfigureAwait(false);
             }
         }
 
@@ -93,9 +93,9 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     {
         var topic = await GetCurrentTopicAsync(name, mayCreate: true, ct, limit).ConfigureAwait(false);
         if (partition < topic.Partitions.Length) return topic;
-        await probes.AskUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor([name], mayCreate: false), response =>
+        await probes.RequestUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor([name], mayCreate: false), response =>
         {
-            Take(response);
+            Apply(response);
             topic = _view.Topics.GetValueOrDefault(name) ?? topic;
             return partition < topic.Partitions.Length;
         }).WaitAsync(ct).ConfigureAwait(false);
@@ -110,32 +110,32 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
         await lookup.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 
     /// <summary>Refreshes all cached topics. Concurrent callers share one refresh. Never fails.</summary>
-    internal Task RenewAsync()
+    internal Task RefreshAsync()
     {
         lock (_gate)
         {
-            if (_renewal.IsCompleted) _renewal = AskForAllAsync();
-            return _renewal;
+            if (_refresh.IsCompleted) _refresh = RequestAllTopicsAsync();
+            return _refresh;
         }
     }
 
     /// <summary>Requests metadata from any broker and updates the cache.</summary>
     /// <exception cref="CallFailedException">No broker responds.</exception>
-    internal async Task<MetadataResponse> AskAsync(
+    internal async Task<MetadataResponse> RequestAsync(
         IEnumerable<string> topics, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null, TimeSpan lastTimeout = default)
     {
-        using var answer = await probes.AskAnyAsync<MetadataRequest, MetadataResponse>(
+        using var response = await probes.RequestAnyAsync<MetadataRequest, MetadataResponse>(
             _view, RequestFor(topics, mayCreate), ct, retryDeadline, lastTimeout).ConfigureAwait(false);
-        Take(answer.Body);
-        return answer.Body;
+        Apply(response.Body);
+        return response.Body;
     }
 
     /// <summary>Requests one topic's metadata from any broker.</summary>
     /// <returns>The topic, or null if the broker's metadata for it is missing or incomplete, and the error code.</returns>
     /// <exception cref="CallFailedException">No broker responds.</exception>
-    internal async Task<(TopicView? Topic, ErrorCode Code)> AskForAsync(string name, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null)
+    internal async Task<(TopicView? Topic, ErrorCode Code)> RequestTopicAsync(string name, bool mayCreate, CancellationToken ct, RetryDeadline? retryDeadline = null)
     {
-        var response = await AskAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
+        var response = await RequestAsync([name], mayCreate, ct, retryDeadline).ConfigureAwait(false);
         var code = response.Topics.Find(t => t.Name == name)?.ErrorCode ?? ErrorCode.UnknownTopicOrPartition;
         return (code == ErrorCode.None ? _view.Topics.GetValueOrDefault(name) : null, code);
     }
@@ -143,7 +143,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     internal static MetadataRequest RequestFor(IEnumerable<string> topics, bool mayCreate) =>
         new() { AllowAutoTopicCreation = mayCreate, Topics = [.. topics.Select(static t => new MetadataRequest.Topic { Name = t })] };
 
-    private void Take(MetadataResponse response)
+    private void Apply(MetadataResponse response)
     {
         lock (_gate) _view = _view.With(response, options.TimeProvider.GetTimestamp());
     }
@@ -151,15 +151,15 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     private async Task<TopicView> LookUpAsync(Lookup lookup)
     {
         var (name, mayCreate, waitsForCreation, limit) = lookup;
-        var what = $"Looking up topic {name}";
-        var retryDeadline = new RetryDeadline(what, limit, options);
-        RetryDeadline? hearsay = null;
+        var operation = $"Looking up topic {name}";
+        var retryDeadline = new RetryDeadline(operation, limit, options);
+        RetryDeadline? propagationDeadline = null;
         while (true)
         {
             Problem problem;
             try
             {
-                var (found, code) = await AskForAsync(name, mayCreate, CancellationToken.None, retryDeadline).ConfigureAwait(false);
+                var (found, code) = await RequestTopicAsync(name, mayCreate, CancellationToken.None, retryDeadline).ConfigureAwait(false);
                 if (found is not null) return found;
                 problem = code is ErrorCode.None or ErrorCode.UnknownTopicOrPartition ? NoSuchTopic(name) : new Problem(code);
                 if (!problem.IsRetriable) throw retryDeadline.Failure(problem);
@@ -167,32 +167,32 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
                 // One response proves nothing: the broker's metadata may lag behind a creation. Each attempt picks a broker at random.
                 if (!waitsForCreation && problem.Code == ErrorCode.UnknownTopicOrPartition)
                 {
-                    hearsay ??= new RetryDeadline(what, MissingMax, options);
-                    if (!hearsay.HasTime) throw retryDeadline.Failure(problem);
+                    propagationDeadline ??= new RetryDeadline(operation, MissingMax, options);
+                    if (!propagationDeadline.HasTime) throw retryDeadline.Failure(problem);
                 }
             }
             catch (CallFailedException e)
             {
                 // Restart the grace period, because a new topic cannot propagate while the brokers are down.
-                (problem, hearsay) = (e.Problem, null);
+                (problem, propagationDeadline) = (e.Problem, null);
             }
 
-            await retryDeadline.PauseAsync(problem, CancellationToken.None).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, CancellationToken.None).ConfigureAwait(false);
         }
     }
 
     /// <summary>Queries the brokers in turn until each topic has been found.</summary>
-    private async Task AskForAllAsync()
+    private async Task RequestAllTopicsAsync()
     {
-        Volatile.Write(ref _renewedAt, options.TimeProvider.GetTimestamp());
-        ForgetMissing();
+        Volatile.Write(ref _refreshedAt, options.TimeProvider.GetTimestamp());
+        EvictMissing();
         string[] topics = [.. _view.Topics.Keys];
         try
         {
             // If no broker responds, a caller that needs a newer view finds the old one still wrong, and asks again after a pause.
-            await probes.AskUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor(topics, mayCreate: false), response =>
+            await probes.RequestUntilAsync<MetadataRequest, MetadataResponse>(_view, () => RequestFor(topics, mayCreate: false), response =>
             {
-                Take(response);
+                Apply(response);
                 topics = [.. response.Topics.Where(static t => t.ErrorCode == ErrorCode.UnknownTopicOrPartition).Select(static t => t.Name!)]; // asked by name
                 return topics.Length == 0;
             }).ConfigureAwait(false);
@@ -204,7 +204,7 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     }
 
     /// <summary>Evicts topics that have been missing for MetadataAgeMax. Until then, refreshes can still detect a recreated topic.</summary>
-    private void ForgetMissing()
+    private void EvictMissing()
     {
         lock (_gate)
         {
@@ -216,9 +216,9 @@ internal sealed class ClusterMetadata(RaftLogClientOptions options, BrokerProbes
     private bool IsMissingFor(TopicView topic, TimeSpan time) =>
         topic.MissingSince is { } since && options.TimeProvider.GetElapsedTime(since) > time;
 
-    private void RenewIfOld()
+    private void RefreshIfStale()
     {
-        if (options.TimeProvider.GetElapsedTime(Volatile.Read(ref _renewedAt)) > options.MetadataAgeMax) _ = RenewAsync();
+        if (options.TimeProvider.GetElapsedTime(Volatile.Read(ref _refreshedAt)) > options.MetadataAgeMax) _ = RefreshAsync();
     }
 
     /// <summary>The search for a topic.</summary>

@@ -16,12 +16,12 @@ internal sealed class LeaderChangeDetector(ClusterMetadata metadata, BrokerAddre
 
     public TimeSpan CheckInterval => Interval;
 
-    public TimeSpan Grace { get; } = waitMax + Interval;
+    public TimeSpan InitialDelay { get; } = waitMax + Interval;
 
     /// <summary>Returns true if another broker leads one of the partitions. Also starts a metadata refresh for the next check.</summary>
-    public bool HasSuccessor()
+    public bool HasLeaderChanged()
     {
-        _ = metadata.RenewAsync();
+        _ = metadata.RefreshAsync();
         var view = metadata.View;
         return partitions.Any(p => view.TryGetLeader(p, out var now) && now != leader);
     }

@@ -6,7 +6,7 @@ internal sealed class TopicView
     internal TopicView(string name, Guid id, PartitionView[] partitions)
     {
         (Name, Id, Partitions) = (name, id, partitions);
-        Led = [.. Enumerable.Range(0, partitions.Length).Where(i => partitions[i].Leader >= 0)];
+        AvailablePartitions = [.. Enumerable.Range(0, partitions.Length).Where(i => partitions[i].Leader >= 0)];
     }
 
     internal string Name { get; }
@@ -19,7 +19,7 @@ internal sealed class TopicView
     internal PartitionView[] Partitions { get; }
 
     /// <summary>Numbers of the partitions that have a leader.</summary>
-    internal int[] Led { get; }
+    internal int[] AvailablePartitions { get; }
 
     /// <summary>
     /// The timestamp since which brokers report the topic as unknown, or null. A lagging broker also reports a new topic as unknown.
@@ -59,8 +59,8 @@ internal sealed class TopicView
         PartitionView[] partitions = [.. Partitions, .. Id == Guid.Empty ? [] : known.Partitions.Skip(Partitions.Length)];
         for (var i = 0; i < Math.Min(partitions.Length, known.Partitions.Length); i++)
         {
-            var saysWhen = partitions[i].LeaderEpoch >= 0 || partitions[i].Leader < 0;
-            if (saysWhen && partitions[i].LeaderEpoch < known.Partitions[i].LeaderEpoch) partitions[i] = known.Partitions[i];
+            var isEpochComparable = partitions[i].LeaderEpoch >= 0 || partitions[i].Leader < 0;
+            if (isEpochComparable && partitions[i].LeaderEpoch < known.Partitions[i].LeaderEpoch) partitions[i] = known.Partitions[i];
         }
 
         return new TopicView(Name, Id, partitions) { IsInternal = IsInternal };

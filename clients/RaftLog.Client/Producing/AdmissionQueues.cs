@@ -61,7 +61,7 @@ internal sealed class AdmissionQueues(RaftLogClient client, ProducerSettings set
             {
                 if (sharers > 0)
                 {
-                    (failure, sharers) = (lookupFailure!.ForAnother(), sharers - 1); // set together
+                    (failure, sharers) = (lookupFailure!.Copy(), sharers - 1); // set together
                 }
                 else
                 {

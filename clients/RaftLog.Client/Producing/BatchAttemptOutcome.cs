@@ -7,7 +7,7 @@ internal enum BatchAttemptOutcome
     Written,
 
     /// <summary>The batch was not written and can be retried.</summary>
-    NotNow,
+    Retriable,
 
     /// <summary>The batch may or may not have been written.</summary>
     Unknown,
@@ -16,5 +16,5 @@ internal enum BatchAttemptOutcome
     OutOfOrder,
 
     /// <summary>The batch was rejected permanently.</summary>
-    Refused,
+    Rejected,
 }

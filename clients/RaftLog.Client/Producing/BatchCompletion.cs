@@ -12,7 +12,7 @@ internal sealed class BatchCompletion(TopicPartition partition)
     private PendingSend? _lastSend;
     private TaskCompletionSource? _completion;
     private int _missing;
-    private bool _isHeld;
+    private bool _isReferenced;
     private volatile bool _isCompleted;
 
     /// <summary>True once every record has its result.</summary>
@@ -30,7 +30,7 @@ internal sealed class BatchCompletion(TopicPartition partition)
     }
 
     /// <summary>Prevents reuse, because a <c>Delivery</c> may read its result at any time.</summary>
-    internal void Hold() => _isHeld = true;
+    internal void PreventReuse() => _isReferenced = true;
 
     /// <summary>Registers a send that awaits a record's result.</summary>
     internal void Add(PendingSend send)
@@ -54,13 +54,13 @@ internal sealed class BatchCompletion(TopicPartition partition)
     internal RecordMetadata ResultOf(int index)
     {
         var result = Find(index);
-        return result.Failure is null ? PlaceOf(index, result) : throw result.Failure.ForAnother();
+        return result.Failure is null ? MetadataOf(index, result) : throw result.Failure.Copy();
     }
 
     /// <summary>Resets the receipt for another batch of the partition. Returns false if the results may still be read.</summary>
     internal bool TryReset()
     {
-        if (_isHeld || _completion is not null || !_isCompleted) return false;
+        if (_isReferenced || _completion is not null || !_isCompleted) return false;
         (_first, _others, _isCompleted) = (default, null, false);
         return true;
     }
@@ -72,21 +72,21 @@ internal sealed class BatchCompletion(TopicPartition partition)
         _missing -= result.Count;
         Invariant.Check(_missing >= 0);
         if (_missing > 0) return;
-        TellSends();
+        CompleteSends();
         _isCompleted = true;
         Interlocked.MemoryBarrier(); // a concurrent Completion getter either sees the flag or is completed below
         _completion?.TrySetResult();
     }
 
-    private void TellSends()
+    private void CompleteSends()
     {
         for (var send = _firstSend; send is not null;)
         {
             var next = send.Next;
             send.Next = null;
             var result = Find(send.Index);
-            if (result.Failure is null) send.Written(PlaceOf(send.Index, result));
-            else send.Failed(result.Failure.ForAnother());
+            if (result.Failure is null) send.Written(MetadataOf(send.Index, result));
+            else send.Failed(result.Failure.Copy());
             send = next;
         }
 
@@ -105,7 +105,7 @@ internal sealed class BatchCompletion(TopicPartition partition)
         return result;
     }
 
-    private RecordMetadata PlaceOf(int index, in Result result) =>
+    private RecordMetadata MetadataOf(int index, in Result result) =>
         new(partition.Topic, partition.Partition, result.BaseOffset < 0 ? -1 : result.BaseOffset + index - result.First);
 
     private readonly record struct Result(int First, int Count, long BaseOffset, RaftLogException? Failure);

@@ -4,11 +4,11 @@ namespace RaftLog.Client.Producing;
 internal enum BatchQueueState
 {
     /// <summary>No batch can be sent yet.</summary>
-    Waits,
+    Waiting,
 
     /// <summary>A batch is ready to send.</summary>
-    IsReady,
+    Ready,
 
     /// <summary>A new producer id is required before the next batch can be sent.</summary>
-    NeedsProducer,
+    NeedsProducerId,
 }

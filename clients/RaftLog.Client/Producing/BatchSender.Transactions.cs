@@ -9,22 +9,22 @@ namespace RaftLog.Client.Producing;
 internal sealed partial class BatchSender
 {
     private volatile TransactionWork? _transaction;
-    private bool _isJoining;
+    private bool _isAddingPartitions;
 
     /// <summary>Assigns all later records to a transaction. The previous transaction's records must be written already. Thread-safe.</summary>
-    internal void Enter(TransactionWork transaction) => _transaction = transaction;
+    internal void SetTransaction(TransactionWork transaction) => _transaction = transaction;
 
     /// <summary>Enlists a broker's ready partitions in the transaction. Returns false if they cannot send yet.</summary>
-    private bool TryEnlist(BrokerSendQueue lane, TransactionWork transaction)
+    private bool TryEnlist(BrokerSendQueue brokerQueue, TransactionWork transaction)
     {
         if (transaction.Failure is not null) return false;
         var identity = transaction.Identity;
         _producerId = identity.Id;
-        foreach (var line in lane.Lines)
+        foreach (var queue in brokerQueue.Partitions)
         {
-            line.Enter(identity.Id, identity.Epoch);
-            if (identity.IsV2 || transaction.Joined.Contains(line.Partition)) continue;
-            if (!_isJoining) _ = JoinAsync(transaction);
+            queue.SetProducerEpoch(identity.Id, identity.Epoch);
+            if (identity.IsV2 || transaction.AddedPartitions.Contains(queue.Partition)) continue;
+            if (!_isAddingPartitions) _ = AddPartitionsAsync(transaction);
             return false;
         }
 
@@ -32,18 +32,18 @@ internal sealed partial class BatchSender
     }
 
     /// <summary>Adds all partitions with queued records, including lingering ones, to the transaction in one request.</summary>
-    private async Task JoinAsync(TransactionWork transaction)
+    private async Task AddPartitionsAsync(TransactionWork transaction)
     {
-        _isJoining = true;
-        TopicPartition[] partitions = [.. _lines.Where(l => !l.IsEmpty && !transaction.Joined.Contains(l.Partition)).Select(static l => l.Partition)];
-        await transaction.JoinAsync(partitions).ConfigureAwait(false);
+        _isAddingPartitions = true;
+        TopicPartition[] partitions = [.. _queues.Where(l => !l.IsEmpty && !transaction.AddedPartitions.Contains(l.Partition)).Select(static l => l.Partition)];
+        await transaction.AddPartitionsAsync(partitions).ConfigureAwait(false);
         Post(_ =>
         {
-            _isJoining = false;
-            transaction.Joined.UnionWith(partitions);
+            _isAddingPartitions = false;
+            transaction.AddedPartitions.UnionWith(partitions);
         });
     }
 
     private void FailAll(RaftLogException reason, long now) =>
-        GiveUp(new Problem(ErrorCode.TransactionAbortable, Detail: "The transaction was aborted or must be aborted.", Cause: reason), now);
+        AbortBatches(new Problem(ErrorCode.TransactionAbortable, Detail: "The transaction was aborted or must be aborted.", Cause: reason), now);
 }

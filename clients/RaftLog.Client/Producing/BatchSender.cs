@@ -12,10 +12,10 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
 
-    private static readonly ContextCallback ServeHere = static state =>
+    private static readonly ContextCallback PumpInline = static state =>
     {
         var sender = (BatchSender)state!;
-        if (!sender.RunOnce(mayRunPrograms: false)) ThreadPool.UnsafeQueueUserWorkItem(sender, preferLocal: false);
+        if (!sender.RunOnce(mayRunUserCode: false)) ThreadPool.UnsafeQueueUserWorkItem(sender, preferLocal: false);
     };
 
     private readonly RaftLogClient _client;
@@ -26,27 +26,27 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private readonly PendingSends _sends;
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
-    private readonly ConcurrentQueue<PartitionBatchQueue> _noticed = new();
-    private readonly ConcurrentQueue<ProduceExchange> _settled = new();
-    private readonly ConcurrentQueue<Action<long>> _mail = new();
-    private readonly List<BrokerSendQueue> _lanes = [];
+    private readonly ConcurrentQueue<PartitionBatchQueue> _scheduled = new();
+    private readonly ConcurrentQueue<ProduceExchange> _completed = new();
+    private readonly ConcurrentQueue<Action<long>> _posted = new();
+    private readonly List<BrokerSendQueue> _brokerQueues = [];
     private readonly PriorityQueue<PartitionBatchQueue, long> _due = new();
-    private readonly HashSet<PartitionBatchQueue> _lines = [];
+    private readonly HashSet<PartitionBatchQueue> _queues = [];
     private readonly HashSet<string> _missingTopics = [];
     private readonly long _graceTicks;
     private readonly long _sweepTicks;
-    private readonly long _pauseTicks;
+    private readonly long _backoffTicks;
     private long _sweepAt = long.MaxValue;
-    private long _ringsAt = long.MaxValue;
+    private long _timerDueAt = long.MaxValue;
     private long _producerId = -1;
-    private bool _isAskingForId;
+    private bool _isRequestingProducerId;
     private int _wakes;
 
     /// <summary>
     /// The thread pool's execution context. Work started on a caller's thread outlives the call, so it must not capture the caller's context.
     /// </summary>
     private ExecutionContext? _ownContext;
-    private volatile bool _hasRung;
+    private volatile bool _hasTimerFired;
     private volatile bool _isDisposed;
 
     internal BatchSender(RaftLogClient client, ProducerSettings settings, ConnectionSet connections, BuilderPool builders, FlushReport report, PendingSends sends)
@@ -56,34 +56,34 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         _sweepTicks = (long)(SweepInterval.TotalSeconds * _time.TimestampFrequency);
         var unseen = Math.Min(LeaderChangeDetector.Interval.TotalSeconds, client.Options.RequestTimeout.TotalSeconds);
         _graceTicks = (long)(unseen * _time.TimestampFrequency);
-        _pauseTicks = (long)(client.Options.RetryBackoff.TotalSeconds * _time.TimestampFrequency);
-        _timer = _time.CreateTimer(static state => ((BatchSender)state!).Ring(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _backoffTicks = (long)(client.Options.RetryBackoff.TotalSeconds * _time.TimestampFrequency);
+        _timer = _time.CreateTimer(static state => ((BatchSender)state!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Notifies the sender that a partition has a new, full, sealed or urgent batch. Thread-safe.</summary>
-    internal void Notice(PartitionBatchQueue line)
+    internal void Schedule(PartitionBatchQueue queue)
     {
-        _noticed.Enqueue(line);
+        _scheduled.Enqueue(queue);
         Wake();
     }
 
     /// <summary>
     /// Like <c>Notice</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
     /// </summary>
-    internal void Serve(PartitionBatchQueue line)
+    internal void ScheduleInline(PartitionBatchQueue queue)
     {
-        _noticed.Enqueue(line);
+        _scheduled.Enqueue(queue);
         if (_ownContext is null) Wake();
-        else if (Interlocked.Increment(ref _wakes) == 1) ExecutionContext.Run(_ownContext, ServeHere, this);
+        else if (Interlocked.Increment(ref _wakes) == 1) ExecutionContext.Run(_ownContext, PumpInline, this);
     }
 
     /// <summary>Fails all unwritten records now, instead of waiting for their delivery timeout.</summary>
-    internal void GiveUp() => Post(now => GiveUp(reason: null, now));
+    internal void AbortBatches() => Post(now => AbortBatches(reason: null, now));
 
     void IThreadPoolWorkItem.Execute()
     {
         _ownContext ??= ExecutionContext.Capture();
-        Run(mayRunPrograms: true);
+        Run(mayRunUserCode: true);
     }
 
     /// <summary>Stops sending. Responses to in-flight requests are still handled, because they release the records' memory.</summary>
@@ -93,9 +93,9 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         _timer.Dispose();
     }
 
-    private void Run(bool mayRunPrograms)
+    private void Run(bool mayRunUserCode)
     {
-        while (!RunOnce(mayRunPrograms))
+        while (!RunOnce(mayRunUserCode))
         {
         }
     }
@@ -104,7 +104,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     /// Runs the pump once and then completes the finished sends. Returns true if no wake-up arrived in the meantime; the next wake-up then restarts
     /// the sender.
     /// </summary>
-    private bool RunOnce(bool mayRunPrograms)
+    private bool RunOnce(bool mayRunUserCode)
     {
         var seen = Volatile.Read(ref _wakes);
         try
@@ -114,19 +114,19 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
         catch (Exception e)
         {
             // Error boundary: a client bug must neither crash the process nor leave callers waiting.
-            Break(e);
+            FailFatally(e);
         }
 
-        var answered = _sends.Take();
+        var completed = _sends.Take();
         var isDone = Interlocked.CompareExchange(ref _wakes, 0, seen) == seen;
-        PendingSends.Tell(answered, mayRunPrograms && isDone);
+        PendingSends.Complete(completed, mayRunUserCode && isDone);
         return isDone;
     }
 
-    private void GiveUp(Problem? reason, long now)
+    private void AbortBatches(Problem? reason, long now)
     {
-        while (_noticed.TryDequeue(out var line)) _lines.Add(line);
-        foreach (var line in _lines) line.GiveUp(reason);
+        while (_scheduled.TryDequeue(out var queue)) _queues.Add(queue);
+        foreach (var queue in _queues) queue.Abort(reason);
         Sweep(now); // closes the open batches; the second sweep fails them
         Sweep(now);
     }
@@ -135,33 +135,33 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private void Report(ProducerBatch batch, RaftLogException failure)
     {
         if (_transaction is { } transaction) transaction.Fail(failure);
-        else _report.Note(batch, failure);
+        else _report.RecordFailure(batch, failure);
     }
 
-    private void Break(Exception e)
+    private void FailFatally(Exception e)
     {
         Dispose();
         var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"Internal client error: {e.Message}", e), TimeSpan.Zero);
         _transaction?.Fail(failure);
-        while (_noticed.TryDequeue(out var line)) _lines.Add(line);
-        foreach (var line in _lines) line.Break(failure);
+        while (_scheduled.TryDequeue(out var queue)) _queues.Add(queue);
+        foreach (var queue in _queues) queue.FailFatally(failure);
     }
 
     /// <summary>Posts an async result. Not called on an application thread, so it runs the pump inline if the pump is idle.</summary>
     private void Post(Action<long> message)
     {
-        _mail.Enqueue(message);
-        RunHere();
+        _posted.Enqueue(message);
+        RunInline();
     }
 
-    private void RunHere(bool mayRunPrograms = false)
+    private void RunInline(bool mayRunUserCode = false)
     {
-        if (Interlocked.Increment(ref _wakes) == 1) Run(mayRunPrograms);
+        if (Interlocked.Increment(ref _wakes) == 1) Run(mayRunUserCode);
     }
 
-    private void Ring()
+    private void OnTimer()
     {
-        _hasRung = true;
+        _hasTimerFired = true;
         Wake();
     }
 
@@ -172,119 +172,119 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
 
     private void Pump(long now)
     {
-        while (_settled.TryDequeue(out var exchange)) Settle(exchange, now);
-        while (_mail.TryDequeue(out var message)) message(now);
+        while (_completed.TryDequeue(out var exchange)) HandleCompleted(exchange, now);
+        while (_posted.TryDequeue(out var message)) message(now);
         if (_isDisposed) return;
-        while (_noticed.TryDequeue(out var line)) Look(line, now);
-        while (_due.TryPeek(out var line, out var at) && at <= now)
+        while (_scheduled.TryDequeue(out var queue)) Route(queue, now);
+        while (_due.TryPeek(out var queue, out var at) && at <= now)
         {
             _due.Dequeue();
-            line.LookAgainAt = long.MaxValue;
-            Look(line, now);
+            queue.NextCheckAt = long.MaxValue;
+            Route(queue, now);
         }
 
         if (_transaction?.Failure is { } failure) FailAll(failure, now);
         if (now >= _sweepAt) Sweep(now);
-        for (var i = 0; i < _lanes.Count; i++) Fill(_lanes[i], now); // rerouting a partition may add to _lanes
+        for (var i = 0; i < _brokerQueues.Count; i++) SendReady(_brokerQueues[i], now); // rerouting a partition may add to _lanes
         ArmTimer(now);
     }
 
     /// <summary>Schedules a partition queue: either on its leader's ready list, or for a later check.</summary>
-    private void Look(PartitionBatchQueue line, long now)
+    private void Route(PartitionBatchQueue queue, long now)
     {
-        if (_lines.Add(line) || _sweepAt == long.MaxValue) _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
-        if (line.IsInLane) return;
-        var (state, lookAgainAt) = line.Look(_producerId, now);
-        if (state == BatchQueueState.Waits)
+        if (_queues.Add(queue) || _sweepAt == long.MaxValue) _sweepAt = Math.Min(_sweepAt, now + _sweepTicks);
+        if (queue.IsInBrokerQueue) return;
+        var (state, nextCheckAt) = queue.GetState(_producerId, now);
+        if (state == BatchQueueState.Waiting)
         {
-            LookAgain(line, lookAgainAt);
+            ScheduleCheck(queue, nextCheckAt);
             return;
         }
 
-        if (state == BatchQueueState.NeedsProducer) _producerId = -1;
-        if (!_client.Metadata.View.TryGetLeader(line.Partition, out var leader))
+        if (state == BatchQueueState.NeedsProducerId) _producerId = -1;
+        if (!_client.Metadata.View.TryGetLeader(queue.Partition, out var leader))
         {
-            _ = _client.Metadata.RenewAsync();
-            LookAgain(line, now + (2 * _pauseTicks));
+            _ = _client.Metadata.RefreshAsync();
+            ScheduleCheck(queue, now + (2 * _backoffTicks));
             return;
         }
 
-        LaneOf(leader).Lines.Enqueue(line);
-        line.IsInLane = true;
+        BrokerQueueOf(leader).Partitions.Enqueue(queue);
+        queue.IsInBrokerQueue = true;
     }
 
-    private BrokerSendQueue LaneOf(BrokerAddress broker)
+    private BrokerSendQueue BrokerQueueOf(BrokerAddress broker)
     {
-        foreach (var known in _lanes)
+        foreach (var known in _brokerQueues)
         {
             if (known.Address == broker) return known;
         }
 
-        var lane = new BrokerSendQueue(broker);
-        _lanes.Add(lane);
-        return lane;
+        var brokerQueue = new BrokerSendQueue(broker);
+        _brokerQueues.Add(brokerQueue);
+        return brokerQueue;
     }
 
-    private void LookAgain(PartitionBatchQueue line, long at)
+    private void ScheduleCheck(PartitionBatchQueue queue, long at)
     {
-        if (at >= line.LookAgainAt) return;
-        line.LookAgainAt = at;
-        _due.Enqueue(line, at);
+        if (at >= queue.NextCheckAt) return;
+        queue.NextCheckAt = at;
+        _due.Enqueue(queue, at);
     }
 
     /// <summary>Sends requests to a broker until no batch is ready or the in-flight limit is reached.</summary>
-    private void Fill(BrokerSendQueue lane, long now)
+    private void SendReady(BrokerSendQueue brokerQueue, long now)
     {
-        while (lane.Lines.Count > 0 && lane.UnderWay < BrokerSendQueue.UnderWayMax)
+        while (brokerQueue.Partitions.Count > 0 && brokerQueue.InFlight < BrokerSendQueue.InFlightMax)
         {
             var transaction = _transaction;
-            if (transaction is not null && !TryEnlist(lane, transaction)) return;
+            if (transaction is not null && !TryEnlist(brokerQueue, transaction)) return;
             if (_producerId < 0)
             {
-                AskForId();
+                RequestProducerId();
                 return;
             }
 
-            if (lane.Connection is not { IsOpen: true })
+            if (brokerQueue.Connection is not { IsOpen: true })
             {
-                Connect(lane);
+                Connect(brokerQueue);
                 return;
             }
 
-            var exchange = Collect(lane, now);
+            var exchange = BuildRequest(brokerQueue, now);
             if (exchange.Batches.Count == 0)
             {
-                lane.Put(exchange);
+                brokerQueue.ReturnExchange(exchange);
                 continue;
             }
 
-            lane.UnderWay++;
-            if (transaction is not null) exchange.Enter(transaction);
-            exchange.Send(lane.Connection, now);
+            brokerQueue.InFlight++;
+            if (transaction is not null) exchange.SetTransaction(transaction);
+            exchange.Send(brokerQueue.Connection, now);
         }
     }
 
     /// <summary>
     /// Builds a request with one batch per ready partition, round-robin. A partition with more batches goes to the back of the list.
     /// </summary>
-    private ProduceExchange Collect(BrokerSendQueue lane, long now)
+    private ProduceExchange BuildRequest(BrokerSendQueue brokerQueue, long now)
     {
-        var exchange = lane.Take() ?? new ProduceExchange(lane, _client, this);
-        for (var lines = lane.Lines.Count; lines > 0 && !exchange.IsFull && _producerId >= 0; lines--) // a partition may exhaust the id's epochs
+        var exchange = brokerQueue.RentExchange() ?? new ProduceExchange(brokerQueue, _client, this);
+        for (var queues = brokerQueue.Partitions.Count; queues > 0 && !exchange.IsFull && _producerId >= 0; queues--) // a partition may exhaust the id's epochs
         {
-            var line = lane.Lines.Dequeue();
-            line.IsInLane = false;
+            var queue = brokerQueue.Partitions.Dequeue();
+            queue.IsInBrokerQueue = false;
             var view = _client.Metadata.View;
-            var isHere = view.TryGetLeader(line.Partition, out var leader) && leader == lane.Address;
-            if (isHere && line.TryTake(_producerId, now, view.Topics[line.Partition.Topic].Id) is { } batch)
+            var isLeader = view.TryGetLeader(queue.Partition, out var leader) && leader == brokerQueue.Address;
+            if (isLeader && queue.TryTake(_producerId, now, view.Topics[queue.Partition.Topic].Id) is { } batch)
             {
                 if (!batch.IsSealed) Seal(batch);
-                batch.Stamp();
-                if (CheckSize(lane, line, batch, now)) exchange.Add(line, batch);
+                batch.WriteSequence();
+                if (CheckSize(brokerQueue, queue, batch, now)) exchange.Add(queue, batch);
             }
 
-            Look(line, now);
-            if (!isHere) Wake(); // this pass may already have served the new leader
+            Route(queue, now);
+            if (!isLeader) Wake(); // this pass may already have served the new leader
         }
 
         return exchange;
@@ -296,40 +296,40 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private void Sweep(long now)
     {
         var isBusy = false;
-        foreach (var line in _lines)
+        foreach (var queue in _queues)
         {
-            if (line.Expire(now, Report) is { } closed) Seal(closed);
-            if (line.IsEmpty) continue;
+            if (queue.Expire(now, Report) is { } closed) Seal(closed);
+            if (queue.IsEmpty) continue;
             isBusy = true;
-            var topic = line.Partition.Topic;
+            var topic = queue.Partition.Topic;
             if (!_client.Metadata.TryGetTopic(topic, out _) && _missingTopics.Add(topic)) _ = FindMissingTopicAsync(topic);
         }
 
-        for (var i = 0; i < _lanes.Count; i++)
+        for (var i = 0; i < _brokerQueues.Count; i++)
         {
-            if (_lanes[i].IsConnecting) Reroute(_lanes[i], now);
+            if (_brokerQueues[i].IsConnecting) Reroute(_brokerQueues[i], now);
         }
 
         _sweepAt = isBusy ? now + _sweepTicks : long.MaxValue;
     }
 
-    private void Reroute(BrokerSendQueue lane, long now)
+    private void Reroute(BrokerSendQueue brokerQueue, long now)
     {
-        _ = _client.Metadata.RenewAsync();
-        for (var lines = lane.Lines.Count; lines > 0; lines--)
+        _ = _client.Metadata.RefreshAsync();
+        for (var queues = brokerQueue.Partitions.Count; queues > 0; queues--)
         {
-            var line = lane.Lines.Dequeue();
-            line.IsInLane = false;
-            Look(line, now);
+            var queue = brokerQueue.Partitions.Dequeue();
+            queue.IsInBrokerQueue = false;
+            Route(queue, now);
         }
     }
 
     private void ArmTimer(long now)
     {
         var next = _due.TryPeek(out _, out var due) ? Math.Min(due, _sweepAt) : _sweepAt;
-        if (_hasRung) (_hasRung, _ringsAt) = (false, long.MaxValue);
-        if (next >= _ringsAt || _isDisposed) return; // rearming per request would cost more than an occasional spurious wake-up
-        _ringsAt = next;
+        if (_hasTimerFired) (_hasTimerFired, _timerDueAt) = (false, long.MaxValue);
+        if (next >= _timerDueAt || _isDisposed) return; // rearming per request would cost more than an occasional spurious wake-up
+        _timerDueAt = next;
 
         // Round up: timers count whole milliseconds, and rounding down would fire repeatedly before the deadline.
         var wait = Math.Max(1, Math.Ceiling(_time.GetElapsedTime(now, next).TotalMilliseconds));

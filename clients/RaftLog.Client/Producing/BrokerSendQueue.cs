@@ -6,7 +6,7 @@ namespace RaftLog.Client.Producing;
 internal sealed class BrokerSendQueue(BrokerAddress address)
 {
     /// <summary>The in-flight request limit. A low limit lets each later request collect more batches.</summary>
-    internal const int UnderWayMax = 5;
+    internal const int InFlightMax = 5;
 
     /// <summary>Finished request objects, pooled with their buffers for reuse.</summary>
     private readonly Stack<ProduceExchange> _idle = new();
@@ -14,7 +14,7 @@ internal sealed class BrokerSendQueue(BrokerAddress address)
     internal BrokerAddress Address => address;
 
     /// <summary>The partitions with a batch ready for this broker, in round-robin order.</summary>
-    internal Queue<PartitionBatchQueue> Lines { get; } = new();
+    internal Queue<PartitionBatchQueue> Partitions { get; } = new();
 
     internal BrokerConnection? Connection { get; set; }
 
@@ -23,11 +23,11 @@ internal sealed class BrokerSendQueue(BrokerAddress address)
     internal bool IsConnecting { get; set; }
 
     /// <summary>The number of in-flight requests.</summary>
-    internal int UnderWay { get; set; }
+    internal int InFlight { get; set; }
 
-    internal ProduceExchange? Take() => _idle.TryPop(out var exchange) ? exchange : null;
+    internal ProduceExchange? RentExchange() => _idle.TryPop(out var exchange) ? exchange : null;
 
-    internal void Put(ProduceExchange exchange)
+    internal void ReturnExchange(ProduceExchange exchange)
     {
         exchange.Clear();
         _idle.Push(exchange);

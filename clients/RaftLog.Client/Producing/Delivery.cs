@@ -23,12 +23,12 @@ public readonly struct Delivery : IEquatable<Delivery>
         _source = result;
     }
 
-    internal Delivery(BatchCompletion receipt, int index) => (_source, _index) = (receipt, index);
+    internal Delivery(BatchCompletion completion, int index) => (_source, _index) = (completion, index);
 
     /// <summary>True once the delivery has succeeded or failed.</summary>
-    public bool IsCompleted => _source is BatchCompletion receipt ? receipt.IsCompleted : Completion.IsCompleted;
+    public bool IsCompleted => _source is BatchCompletion completion ? completion.IsCompleted : Completion.IsCompleted;
 
-    private Task Completion => _source is BatchCompletion receipt ? receipt.Completion : (Task?)_source ?? Task.CompletedTask;
+    private Task Completion => _source is BatchCompletion completion ? completion.Completion : (Task?)_source ?? Task.CompletedTask;
 
     /// <summary>Gets the awaiter for <c>await</c>.</summary>
     public Awaiter GetAwaiter() => new(this);
@@ -57,7 +57,7 @@ public readonly struct Delivery : IEquatable<Delivery>
     public static bool operator !=(Delivery left, Delivery right) => !left.Equals(right);
 
     private RecordMetadata ReadResult() =>
-        _source is BatchCompletion receipt ? receipt.ResultOf(_index) : ((Task<RecordMetadata>?)_source)?.GetAwaiter().GetResult() ?? default;
+        _source is BatchCompletion completion ? completion.ResultOf(_index) : ((Task<RecordMetadata>?)_source)?.GetAwaiter().GetResult() ?? default;
 
     /// <summary>Waits for a <see cref="Delivery"/>; the compiler uses it.</summary>
     public readonly struct Awaiter : ICriticalNotifyCompletion

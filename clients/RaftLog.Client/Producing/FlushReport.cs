@@ -41,7 +41,7 @@ internal sealed class FlushReport
     }
 
     /// <summary>Notes the failure of a batch's enqueued records.</summary>
-    internal void Note(ProducerBatch batch, RaftLogException failure)
+    internal void RecordFailure(ProducerBatch batch, RaftLogException failure)
     {
         lock (_gate)
         {
@@ -50,7 +50,7 @@ internal sealed class FlushReport
                 _unreported[scope] = new Failures(records, failure).After(_unreported.GetValueOrDefault(scope));
                 foreach (var flush in _running)
                 {
-                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown) flush.Witnessed ??= failure;
+                    if (flush.Scope == scope || flush.Scope is null || scope == FlushScope.Unknown) flush.ObservedFailure ??= failure;
                 }
             }
         }
@@ -58,26 +58,26 @@ internal sealed class FlushReport
 
     /// <summary>Runs a flush in the caller's scope. Not async, for the same reason as <see cref="EnterScope"/>.</summary>
     /// <exception cref="RaftLogException">A record could not be delivered.</exception>
-    internal Task FlushAsync(Func<CancellationToken, Task> settle, CancellationToken ct)
+    internal Task FlushAsync(Func<CancellationToken, Task> waitForResults, CancellationToken ct)
     {
         var flush = new Flush(FlushScope.Current);
 
         // Tasks that the caller starts later get scopes of their own.
         if (flush.Scope?.EndedBy == this) FlushScope.Current = null;
         Volatile.Write(ref _newScopes, 0);
-        return RunAsync(flush, settle, ct);
+        return RunAsync(flush, waitForResults, ct);
     }
 
     /// <summary>Removes the failures that no flush has reported, and that no running flush of their scope is about to report.</summary>
     internal Failures? TakeUnreported() => Take(own: null);
 
-    private async Task RunAsync(Flush flush, Func<CancellationToken, Task> settle, CancellationToken ct)
+    private async Task RunAsync(Flush flush, Func<CancellationToken, Task> waitForResults, CancellationToken ct)
     {
         Failures? failures;
         lock (_gate) _running.Add(flush);
         try
         {
-            await settle(ct).ConfigureAwait(false);
+            await waitForResults(ct).ConfigureAwait(false);
             failures = Take(flush.Scope);
         }
         finally
@@ -86,8 +86,8 @@ internal sealed class FlushReport
         }
 
         if (failures is { Records: > 1 })
-            throw failures.First.And($"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each.");
-        if ((failures?.First ?? flush.Witnessed) is { } failure) throw failure.ForAnother();
+            throw failures.First.WithDetail($"That is the first of {failures.Records} records that were not delivered. To identify them, await the Delivery of each.");
+        if ((failures?.First ?? flush.ObservedFailure) is { } failure) throw failure.Copy();
     }
 
     private Failures? Take(FlushScope? own)
@@ -119,6 +119,6 @@ internal sealed class FlushReport
         internal FlushScope? Scope => scope;
 
         /// <summary>The first failure during the flush that may concern its caller.</summary>
-        internal RaftLogException? Witnessed { get; set; }
+        internal RaftLogException? ObservedFailure { get; set; }
     }
 }

@@ -51,10 +51,10 @@ internal sealed class MemoryBudget(long bytesMax)
             Invariant.Check(_held >= 0);
             while (_waiters.TryPeek(out var next))
             {
-                var hasGivenUp = next.Task.IsCompleted;
-                if (!hasGivenUp && !TryTakeLocked(next.Bytes)) return;
+                var isCancelled = next.Task.IsCompleted;
+                if (!isCancelled && !TryTakeLocked(next.Bytes)) return;
                 _waiters.Dequeue();
-                if (!hasGivenUp && !next.TrySetResult()) _held -= next.Bytes;
+                if (!isCancelled && !next.TrySetResult()) _held -= next.Bytes;
             }
         }
     }

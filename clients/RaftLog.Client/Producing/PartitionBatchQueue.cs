@@ -19,23 +19,23 @@ namespace RaftLog.Client.Producing;
 /// retried alone, because later batches would evict it.</item>
 /// </list>
 /// </remarks>
-internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTimeouts times, int batchBytes, TimeProvider time, MemoryBudget budget)
+internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTimeouts timeouts, int batchBytes, TimeProvider time, MemoryBudget budget)
 {
     /// <summary>The in-flight limit. Brokers detect duplicates only among a producer's last five batches.</summary>
-    internal const int UnderWayMax = 5;
+    internal const int InFlightMax = 5;
 
     private static readonly Problem Waiting = new(ErrorCode.LeaderNotAvailable);
     private static readonly Problem Disposed = new(ErrorCode.RequestTimedOut, Detail: "The producer was disposed before the records were acknowledged.",
         Remedy: "Give DisposeAsync more time with DisposeTimeout, or call FlushAsync before it.");
 
-    internal static readonly Problem InDoubt = new(ErrorCode.RequestTimedOut,
+    internal static readonly Problem UnknownOutcome = new(ErrorCode.RequestTimedOut,
         Detail: "The first attempt got no result, and the broker rejected the retry of the batch. The records may still have been written.");
 
     private readonly Lock _gate = new();
     private readonly Queue<ProducerBatch> _waiting = new();
 
     /// <summary>Batches with sequence numbers, oldest first. Unless sending is stopped, the in-flight batches come first.</summary>
-    private readonly List<ProducerBatch> _numbered = [];
+    private readonly List<ProducerBatch> _sequenced = [];
 
     /// <summary>Written batches, pooled for reuse.</summary>
     private readonly Stack<ProducerBatch> _spares = new();
@@ -43,14 +43,14 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     private ProducerBatch? _open;
     private BatchSequence _next = new(-1, 0, 0);
     private Problem _problem = Waiting;
-    private long _pausedUntil = long.MinValue;
-    private long _pause = times.Pause;
-    private int _underWay;
+    private long _backoffUntil = long.MinValue;
+    private long _backoff = timeouts.RetryBackoff;
+    private int _inFlight;
     private bool _needsEpoch = true;
-    private bool _isKnown;
+    private bool _isEpochAcknowledged;
     private bool _isStopped;
     private bool _isClosed;
-    private bool _isGivenUp;
+    private bool _isAborted;
 
     internal TopicPartition Partition => partition;
 
@@ -58,10 +58,10 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     internal Guid TopicId { get; private set; }
 
     /// <summary>True while the partition is on a broker's ready list. Accessed only by the sender.</summary>
-    internal bool IsInLane { get; set; }
+    internal bool IsInBrokerQueue { get; set; }
 
     /// <summary>The timestamp of the next scheduled check. Accessed only by the sender.</summary>
-    internal long LookAgainAt { get; set; } = long.MaxValue;
+    internal long NextCheckAt { get; set; } = long.MaxValue;
 
     /// <summary>Adds a record to the newest batch.</summary>
     /// <param name="record">The key and value.</param>
@@ -91,31 +91,31 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
             {
                 if (!_spares.TryPop(out _open)) _open = new ProducerBatch(partition);
                 _open.Open(builders.Rent(), now);
-                _open.IsUrgent = full is null && send is { IsLone: true };
+                _open.IsUrgent = full is null && send is { IsSequential: true };
             }
 
             var index = _open!.Append(record, timestampMs, headers, recordBytes, send); // open
-            return (new Delivery(_open.Receipt, index), full, isNew || _open.OpenBytes >= batchBytes);
+            return (new Delivery(_open.Results, index), full, isNew || _open.OpenBytes >= batchBytes);
         }
     }
 
     /// <summary>Returns whether a batch is ready to send, assuming that there is a leader, and when to check again.</summary>
-    internal (BatchQueueState State, long LookAgainAt) Look(long producerId, long now)
+    internal (BatchQueueState State, long LookAgainAt) GetState(long producerId, long now)
     {
         lock (_gate)
         {
-            if (now < _pausedUntil) return (BatchQueueState.Waits, _pausedUntil);
-            if (!HasNext(now)) return (BatchQueueState.Waits, _open is null || IsDue(now) ? long.MaxValue : _open.OpenedAt + times.Linger);
-            return (IsSpent(producerId) ? BatchQueueState.NeedsProducer : BatchQueueState.IsReady, long.MaxValue);
+            if (now < _backoffUntil) return (BatchQueueState.Waiting, _backoffUntil);
+            if (!HasNext(now)) return (BatchQueueState.Waiting, _open is null || IsDue(now) ? long.MaxValue : _open.OpenedAt + timeouts.Linger);
+            return (IsEpochExhausted(producerId) ? BatchQueueState.NeedsProducerId : BatchQueueState.Ready, long.MaxValue);
         }
     }
 
     /// <summary>Adopts the producer id and epoch from the transaction coordinator. A new epoch restarts the sequence at 0.</summary>
-    internal void Enter(long producerId, short epoch)
+    internal void SetProducerEpoch(long producerId, short epoch)
     {
         lock (_gate)
         {
-            if (_next.ProducerId != producerId || _next.Epoch != epoch) (_next, _needsEpoch, _isKnown) = (new BatchSequence(producerId, epoch, 0), false, false);
+            if (_next.ProducerId != producerId || _next.Epoch != epoch) (_next, _needsEpoch, _isEpochAcknowledged) = (new BatchSequence(producerId, epoch, 0), false, false);
             Invariant.Check(!_needsEpoch);
         }
     }
@@ -131,37 +131,37 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
         lock (_gate)
         {
             // A recreated partition accepts any first sequence number, so its first batch goes alone.
-            if (_underWay == 0 && topicId != TopicId) (TopicId, _isKnown) = (topicId, false);
-            if (now < _pausedUntil || !HasNext(now) || IsSpent(producerId)) return null;
-            if (_underWay == _numbered.Count) _numbered.Add(_waiting.Count > 0 ? _waiting.Dequeue() : TakeOpen());
-            if (IsHopeless) _problem = Waiting; // the broker can be reached after all
-            var batch = _numbered[_underWay++];
-            if (batch.Number is null) Number(batch, producerId);
+            if (_inFlight == 0 && topicId != TopicId) (TopicId, _isEpochAcknowledged) = (topicId, false);
+            if (now < _backoffUntil || !HasNext(now) || IsEpochExhausted(producerId)) return null;
+            if (_inFlight == _sequenced.Count) _sequenced.Add(_waiting.Count > 0 ? _waiting.Dequeue() : TakeOpen());
+            if (IsPermanentlyFailed) _problem = Waiting; // the broker can be reached after all
+            var batch = _sequenced[_inFlight++];
+            if (batch.Sequence is null) AssignSequence(batch, producerId);
             return batch;
         }
     }
 
     /// <summary>Completes an in-flight batch that the broker acknowledged.</summary>
-    internal void Written(ProducerBatch batch, long baseOffset, long now)
+    internal void OnWritten(ProducerBatch batch, long baseOffset, long now)
     {
         lock (_gate)
         {
-            _underWay--;
-            _isKnown = true;
-            _pause = times.Pause;
-            if (!_isGivenUp) _problem = Waiting;
-            for (var i = 0; !ReferenceEquals(_numbered[i], batch); i++) _numbered[i].PassedBy++;
-            if (batch.IsPartInDoubt) EndDoubt();
+            _inFlight--;
+            _isEpochAcknowledged = true;
+            _backoff = timeouts.RetryBackoff;
+            if (!_isAborted) _problem = Waiting;
+            for (var i = 0; !ReferenceEquals(_sequenced[i], batch); i++) _sequenced[i].LaterBatchesWritten++;
+            if (batch.IsSplitWithUnknownOutcome) ClearUnknownOutcome();
             Remove(batch); // free the memory before reporting the result
-            if (batch.ReportWritten(baseOffset) && _spares.Count < UnderWayMax) _spares.Push(batch);
-            if (_isGivenUp && _underWay == 0) DropOver(); // there may be no later sweep to free their memory
+            if (batch.ReportWritten(baseOffset) && _spares.Count < InFlightMax) _spares.Push(batch);
+            if (_isAborted && _inFlight == 0) DropCompleted(); // there may be no later sweep to free their memory
             RestartIfDrained(now);
         }
     }
 
     /// <summary>Handles a failed attempt. Stops sending until all other in-flight batches have completed.</summary>
     /// <returns>True if the oldest batch was rejected permanently. The caller must then call <see cref="Fail"/> or <see cref="Replace"/>.</returns>
-    internal bool NotWritten(ProducerBatch batch, BatchAttemptOutcome verdict, Problem problem, long now)
+    internal bool OnNotWritten(ProducerBatch batch, BatchAttemptOutcome outcome, Problem problem, long now)
     {
         lock (_gate)
         {
@@ -169,15 +169,15 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
             _problem = problem;
 
             // Only the oldest batch's error is conclusive, because a later batch may have failed due to an earlier batch.
-            var isFirst = ReferenceEquals(batch, _numbered[0]);
-            if (verdict == BatchAttemptOutcome.Refused && isFirst) return true;
+            var isFirst = ReferenceEquals(batch, _sequenced[0]);
+            if (outcome == BatchAttemptOutcome.Rejected && isFirst) return true;
 
             // The whole batch has probably taken these sequence numbers, so a new epoch would duplicate its records.
-            if (verdict == BatchAttemptOutcome.OutOfOrder && isFirst && batch.IsPartInDoubt) return true;
-            if (isFirst && !_needsEpoch) Pause(now);
-            if (verdict == BatchAttemptOutcome.OutOfOrder && isFirst) _needsEpoch = true;
-            if (verdict == BatchAttemptOutcome.Unknown) batch.MayBeWritten |= !_needsEpoch;
-            _underWay--;
+            if (outcome == BatchAttemptOutcome.OutOfOrder && isFirst && batch.IsSplitWithUnknownOutcome) return true;
+            if (isFirst && !_needsEpoch) BackOff(now);
+            if (outcome == BatchAttemptOutcome.OutOfOrder && isFirst) _needsEpoch = true;
+            if (outcome == BatchAttemptOutcome.Unknown) batch.MayBeWritten |= !_needsEpoch;
+            _inFlight--;
             RestartIfDrained(now);
             return false;
         }
@@ -191,15 +191,15 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
         {
             Remove(batch);
             batch.ReportFailed(failure);
-            while (_numbered is [{ IsPartInDoubt: true } part, ..])
+            while (_sequenced is [{ IsSplitWithUnknownOutcome: true } part, ..])
             {
                 Remove(part);
-                if (!part.IsOver) ReportFailed(part, InDoubt, now, failed);
+                if (!part.IsCompleted) ReportFailed(part, UnknownOutcome, now, failed);
             }
 
             // Only the old sequence numbers can tell whether a later batch was written.
-            _needsEpoch |= !(batch.MayBeWritten && _numbered.Exists(static b => b is { IsOver: false, MayBeWritten: true }));
-            _underWay--;
+            _needsEpoch |= !(batch.MayBeWritten && _sequenced.Exists(static b => b is { IsCompleted: false, MayBeWritten: true }));
+            _inFlight--;
             RestartIfDrained(now);
         }
     }
@@ -209,10 +209,10 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     {
         lock (_gate)
         {
-            _numbered.InsertRange(1, [halves.First, halves.Second]);
-            _numbered.RemoveAt(0);
+            _sequenced.InsertRange(1, [halves.First, halves.Second]);
+            _sequenced.RemoveAt(0);
             batch.ReleaseBytes();
-            _underWay--;
+            _inFlight--;
             RestartIfDrained(now);
         }
     }
@@ -225,42 +225,42 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
         const int OpenPart = 8;
         lock (_gate)
         {
-            foreach (var batch in _numbered)
+            foreach (var batch in _sequenced)
             {
-                if (!batch.IsOver && IsLate(batch, now)) ReportLate(batch, now, failed);
+                if (!batch.IsCompleted && IsExpired(batch, now)) ReportExpired(batch, now, failed);
             }
 
-            while (_waiting.TryPeek(out var batch) && batch.IsSealed && IsLate(batch, now))
+            while (_waiting.TryPeek(out var batch) && batch.IsSealed && IsExpired(batch, now))
             {
                 _waiting.Dequeue().Release(budget);
-                ReportLate(batch, now, failed);
+                ReportExpired(batch, now, failed);
             }
 
-            if (_underWay == 0) DropOver();
-            if (_open is not null && (IsHopeless || now - _open.OpenedAt >= times.Delivery / OpenPart)) return CloseOpen();
-            if (IsHopeless && _waiting.Count == 0) _problem = Waiting; // later records get a fresh attempt
+            if (_inFlight == 0) DropCompleted();
+            if (_open is not null && (IsPermanentlyFailed || now - _open.OpenedAt >= timeouts.Delivery / OpenPart)) return CloseOpen();
+            if (IsPermanentlyFailed && _waiting.Count == 0) _problem = Waiting; // later records get a fresh attempt
             return null;
         }
     }
 
     /// <summary>Ends the linger of all batches and adds their completion tasks to the list.</summary>
-    internal void Flush(List<Task> receipts)
+    internal void Flush(List<Task> completions)
     {
         lock (_gate)
         {
             if (_open is not null)
             {
                 _open.IsUrgent = true;
-                receipts.Add(_open.Receipt.Completion);
+                completions.Add(_open.Results.Completion);
             }
 
-            foreach (var batch in _waiting) receipts.Add(batch.Receipt.Completion);
-            foreach (var batch in _numbered) receipts.Add(batch.Receipt.Completion);
+            foreach (var batch in _waiting) completions.Add(batch.Results.Completion);
+            foreach (var batch in _sequenced) completions.Add(batch.Results.Completion);
         }
     }
 
     /// <summary>Records why sending is blocked, as the error for batches that time out.</summary>
-    internal void Note(Problem problem)
+    internal void RecordProblem(Problem problem)
     {
         lock (_gate) _problem = problem;
     }
@@ -273,23 +273,23 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
 
     /// <summary>Marks all records as expired, so that <see cref="Expire"/> fails them.</summary>
     /// <param name="reason">The error to report; null for the error that delayed the records.</param>
-    internal void GiveUp(Problem? reason = null)
+    internal void Abort(Problem? reason = null)
     {
         lock (_gate)
         {
-            _isGivenUp = true;
+            _isAborted = true;
             _problem = reason ?? (ReferenceEquals(_problem, Waiting) ? Disposed : _problem);
         }
     }
 
     /// <summary>Fails all batches, because the sender has stopped.</summary>
-    internal void Break(RaftLogException failure)
+    internal void FailFatally(RaftLogException failure)
     {
         lock (_gate)
         {
             _isClosed = true;
             if (_open is not null) CloseOpen();
-            foreach (var batch in _numbered.Concat(_waiting))
+            foreach (var batch in _sequenced.Concat(_waiting))
             {
                 // The buffer is not returned to the pool, because another thread may still be sealing or sending it.
                 batch.ReleaseReservation(budget);
@@ -303,28 +303,28 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     {
         get
         {
-            lock (_gate) return _open is null && _waiting.Count == 0 && _numbered.Count == 0;
+            lock (_gate) return _open is null && _waiting.Count == 0 && _sequenced.Count == 0;
         }
     }
 
     private bool HasNext(long now)
     {
         if (_isStopped) return false;
-        if (_underWay > 0 && (_underWay + _numbered[0].PassedBy >= UnderWayMax || !_isKnown || _numbered[_underWay - 1].MayBeWritten)) return false;
-        if (_underWay < _numbered.Count) return _underWay == 0 || !_numbered[_underWay].MayBeWritten;
+        if (_inFlight > 0 && (_inFlight + _sequenced[0].LaterBatchesWritten >= InFlightMax || !_isEpochAcknowledged || _sequenced[_inFlight - 1].MayBeWritten)) return false;
+        if (_inFlight < _sequenced.Count) return _inFlight == 0 || !_sequenced[_inFlight].MayBeWritten;
 
         // A full batch is sealed by the caller who filled it, which may take a moment.
         return _waiting.TryPeek(out var first) ? first.IsSealed : IsDue(now);
     }
 
     /// <summary>True when the next batch needs a new epoch, and the producer id has none left.</summary>
-    private bool IsSpent(long producerId) => _needsEpoch && _next.ProducerId == producerId && _next.Epoch == short.MaxValue;
+    private bool IsEpochExhausted(long producerId) => _needsEpoch && _next.ProducerId == producerId && _next.Epoch == short.MaxValue;
 
-    private bool IsDue(long now) => _open is not null && (_open.IsUrgent || _open.OpenBytes >= batchBytes || now - _open.OpenedAt >= times.Linger);
+    private bool IsDue(long now) => _open is not null && (_open.IsUrgent || _open.OpenBytes >= batchBytes || now - _open.OpenedAt >= timeouts.Linger);
 
-    private bool IsHopeless => _isGivenUp || _problem.Remedy is not null;
+    private bool IsPermanentlyFailed => _isAborted || _problem.Remedy is not null;
 
-    private bool IsLate(ProducerBatch batch, long now) => IsHopeless || now - batch.OpenedAt >= times.Delivery;
+    private bool IsExpired(ProducerBatch batch, long now) => IsPermanentlyFailed || now - batch.OpenedAt >= timeouts.Delivery;
 
     private ProducerBatch CloseOpen()
     {
@@ -337,74 +337,74 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     {
         var closed = _open!; // checked by the callers
         _open = null;
-        closed.Receipt.Expect(closed.Count);
+        closed.Results.Expect(closed.Count);
         return closed;
     }
 
-    private void Number(ProducerBatch batch, long producerId)
+    private void AssignSequence(ProducerBatch batch, long producerId)
     {
         if (_needsEpoch)
         {
             _next = _next.ProducerId == producerId ? new BatchSequence(producerId, (short)(_next.Epoch + 1), 0) : new BatchSequence(producerId, 0, 0);
             _needsEpoch = false;
-            _isKnown = false;
+            _isEpochAcknowledged = false;
         }
 
-        batch.Number = _next;
+        batch.Sequence = _next;
         _next = _next.Plus(batch.Count);
     }
 
-    private void Pause(long now)
+    private void BackOff(long now)
     {
-        if (now < _pausedUntil) return;
-        _pausedUntil = now + _pause;
-        _pause = Math.Min(_pause * 2, times.PauseMax);
+        if (now < _backoffUntil) return;
+        _backoffUntil = now + _backoff;
+        _backoff = Math.Min(_backoff * 2, timeouts.RetryBackoffMax);
     }
 
     private void RestartIfDrained(long now)
     {
-        if (!_isStopped || _underWay > 0) return;
+        if (!_isStopped || _inFlight > 0) return;
         _isStopped = false;
-        _pausedUntil = Math.Max(_pausedUntil, now);
-        DropOver();
+        _backoffUntil = Math.Max(_backoffUntil, now);
+        DropCompleted();
     }
 
     /// <summary>
     /// Drops expired batches from the head of the queue. Requires that nothing is in flight. An expired batch with an unknown outcome is kept while a
     /// later batch's outcome is also unknown, because only the old sequence numbers can resolve that outcome.
     /// </summary>
-    private void DropOver()
+    private void DropCompleted()
     {
-        while (_numbered.Count > 0 && _numbered[0] is { IsOver: true } first)
+        while (_sequenced.Count > 0 && _sequenced[0] is { IsCompleted: true } first)
         {
-            if (first.MayBeWritten && _numbered.Exists(static b => b is { IsOver: false, MayBeWritten: true })) break;
+            if (first.MayBeWritten && _sequenced.Exists(static b => b is { IsCompleted: false, MayBeWritten: true })) break;
             Remove(first);
             _needsEpoch = true;
         }
 
         if (!_needsEpoch) return;
-        foreach (var batch in _numbered)
+        foreach (var batch in _sequenced)
         {
-            batch.Number = null;
-            batch.MayBeWritten = batch.IsPartInDoubt = false;
+            batch.Sequence = null;
+            batch.MayBeWritten = batch.IsSplitWithUnknownOutcome = false;
         }
     }
 
     /// <summary>The broker accepted the first part of a split batch, which proves that the original batch was not written.</summary>
-    private void EndDoubt()
+    private void ClearUnknownOutcome()
     {
-        foreach (var part in _numbered.Where(static b => b.IsPartInDoubt)) part.MayBeWritten = part.IsPartInDoubt = false;
+        foreach (var part in _sequenced.Where(static b => b.IsSplitWithUnknownOutcome)) part.MayBeWritten = part.IsSplitWithUnknownOutcome = false;
     }
 
     private void Remove(ProducerBatch batch)
     {
-        _numbered.Remove(batch);
+        _sequenced.Remove(batch);
         batch.Release(budget);
     }
 
-    private void ReportLate(ProducerBatch batch, long now, Action<ProducerBatch, RaftLogException> failed)
+    private void ReportExpired(ProducerBatch batch, long now, Action<ProducerBatch, RaftLogException> failed)
     {
-        var isSent = batch.Number is not null;
+        var isSent = batch.Sequence is not null;
         var problem = isSent ? _problem with { Detail = $"{_problem.Detail ?? _problem.Code.DefaultMessage()} The records may still have been written." } : _problem;
         ReportFailed(batch, problem, now, failed);
     }
@@ -412,7 +412,7 @@ internal sealed class PartitionBatchQueue(TopicPartition partition, ProducerTime
     private void ReportFailed(ProducerBatch batch, Problem problem, long now, Action<ProducerBatch, RaftLogException>? failed)
     {
         var elapsed = time.GetElapsedTime(batch.OpenedAt, now);
-        ProducerTelemetry.Ended(partition, batch.Count, elapsed, problem.Code);
+        ProducerTelemetry.RecordBatchResult(partition, batch.Count, elapsed, problem.Code);
         var failure = new RaftLogException($"Sending to {partition}", problem, elapsed);
         failed?.Invoke(batch, failure); // before the pending sends complete
         batch.ReportFailed(failure);

@@ -9,8 +9,8 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     private CancellationTokenRegistration _cancellation;
     private RecordMetadata _written;
     private RaftLogException? _failure;
-    private int _isOver;
-    private bool _isFree;
+    private int _isEnded;
+    private bool _isReusable;
 
     /// <summary>The next node in the batch's list of sends, or in the list of sends to complete.</summary>
     internal PendingSend? Next { get; set; }
@@ -19,7 +19,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     internal int Index { get; set; }
 
     /// <summary>True if a batch that the record opens is sent without linger.</summary>
-    internal bool IsLone { get; set; }
+    internal bool IsSequential { get; set; }
 
     /// <summary>Returns the caller's task, which may be awaited only once. Cancellation ends the wait, but not the delivery.</summary>
     internal ValueTask<RecordMetadata> WaitAsync(CancellationToken ct)
@@ -30,7 +30,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     }
 
     /// <summary>Releases the cancellation registration of a record that was never queued.</summary>
-    internal void Forget() => _cancellation.Dispose();
+    internal void UnregisterCancellation() => _cancellation.Dispose();
 
     /// <summary>Stores a successful result. The caller resumes after the sender's pump has finished.</summary>
     internal void Written(in RecordMetadata written)
@@ -49,10 +49,10 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     /// <summary>Completes the task and runs the caller's continuation on this thread.</summary>
     public void Execute()
     {
-        if (Interlocked.Exchange(ref _isOver, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
 
         // Unregister here, not in GetResult: the task may never be awaited, and the token may live as long as the application.
-        _isFree = _cancellation == default || _cancellation.Unregister();
+        _isReusable = _cancellation == default || _cancellation.Unregister();
         if (_failure is null) _result.SetResult(_written);
         else _result.SetException(_failure);
     }
@@ -68,7 +68,7 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
         finally
         {
             // Do not reuse a cancelled instance: the batch or the cancelling thread still references it.
-            if (_isFree) sends.Return(this);
+            if (_isReusable) sends.Return(this);
         }
     }
 
@@ -81,12 +81,12 @@ internal sealed class PendingSend(PendingSends sends) : IValueTaskSource<RecordM
     internal void Reset()
     {
         _result.Reset();
-        (_cancellation, _written, _failure, _isOver, _isFree) = (default, default, null, 0, false);
+        (_cancellation, _written, _failure, _isEnded, _isReusable) = (default, default, null, 0, false);
     }
 
     private void Cancel(CancellationToken token)
     {
-        if (Interlocked.Exchange(ref _isOver, 1) != 0) return;
+        if (Interlocked.Exchange(ref _isEnded, 1) != 0) return;
         _result.RunContinuationsAsynchronously = true;
         _result.SetException(new TaskCanceledException(null, null, token));
     }

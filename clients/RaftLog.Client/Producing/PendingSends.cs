@@ -12,7 +12,7 @@ internal sealed class PendingSends(bool lingers)
     private PendingSend? _first;
     private PendingSend? _last;
     private int _idleCount;
-    private int _unanswered;
+    private int _pending;
     private volatile bool _haveOverlapped;
 
     /// <summary>Rents an instance. Thread-safe.</summary>
@@ -40,7 +40,7 @@ internal sealed class PendingSends(bool lingers)
     internal bool Begin()
     {
         if (!lingers) return false;
-        var overlaps = Interlocked.Increment(ref _unanswered) > 1;
+        var overlaps = Interlocked.Increment(ref _pending) > 1;
         var hadOverlapped = _haveOverlapped;
         if (overlaps != hadOverlapped) _haveOverlapped = overlaps;
         return !overlaps && !hadOverlapped;
@@ -49,7 +49,7 @@ internal sealed class PendingSends(bool lingers)
     /// <summary>Stops counting a send that has its result or joined no batch. Thread-safe.</summary>
     internal void End()
     {
-        if (lingers) Interlocked.Decrement(ref _unanswered);
+        if (lingers) Interlocked.Decrement(ref _pending);
     }
 
     /// <summary>Adds a finished send. Called only on the sender's pump.</summary>
@@ -71,14 +71,14 @@ internal sealed class PendingSends(bool lingers)
 
     /// <summary>Completes a list of sends on the thread pool. The last send completes inline if allowed.</summary>
     /// <param name="first">The head of the list.</param>
-    /// <param name="mayRunPrograms">True if this thread may run application code.</param>
-    internal static void Tell(PendingSend? first, bool mayRunPrograms)
+    /// <param name="mayRunUserCode">True if this thread may run application code.</param>
+    internal static void Complete(PendingSend? first, bool mayRunUserCode)
     {
         for (var send = first; send is not null;)
         {
             var next = send.Next;
             send.Next = null;
-            if (next is null && mayRunPrograms) send.Execute();
+            if (next is null && mayRunUserCode) send.Execute();
             else ThreadPool.UnsafeQueueUserWorkItem(send, preferLocal: true);
             send = next;
         }

@@ -16,10 +16,10 @@ internal static class ProduceErrorClassifier
 
         // The partition has lost this producer's state, or has seen a later epoch.
         ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch => BatchAttemptOutcome.OutOfOrder,
-        _ => code.IsRetriable() ? BatchAttemptOutcome.NotNow : BatchAttemptOutcome.Refused,
+        _ => code.IsRetriable() ? BatchAttemptOutcome.Retriable : BatchAttemptOutcome.Rejected,
     };
 
     /// <summary>Returns true if a single record may have caused the error, so that the other records should be retried without it.</summary>
-    internal static bool IsAboutRecords(ErrorCode code) =>
+    internal static bool IsRecordError(ErrorCode code) =>
         code is ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp;
 }

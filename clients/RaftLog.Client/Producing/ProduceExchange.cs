@@ -23,23 +23,23 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     private ProduceResponse? _response;
     private int _bytes;
 
-    /// <param name="lane">The broker.</param>
+    /// <param name="brokerQueue">The broker.</param>
     /// <param name="client">The client.</param>
     /// <param name="sender">Notified when the request completes or fails.</param>
-    internal ProduceExchange(BrokerSendQueue lane, RaftLogClient client, BatchSender sender)
-        : this(lane, client, sender, new ProduceRequest { Acks = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout) })
+    internal ProduceExchange(BrokerSendQueue brokerQueue, RaftLogClient client, BatchSender sender)
+        : this(brokerQueue, client, sender, new ProduceRequest { Acks = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout) })
     {
     }
 
-    private ProduceExchange(BrokerSendQueue lane, RaftLogClient client, BatchSender sender, ProduceRequest request)
+    private ProduceExchange(BrokerSendQueue brokerQueue, RaftLogClient client, BatchSender sender, ProduceRequest request)
         : base(ApiKey.Produce, request)
     {
-        (Lane, _sender, _request) = (lane, sender, request);
+        (BrokerQueue, _sender, _request) = (brokerQueue, sender, request);
         Timeout = client.Options.RequestTimeout;
-        Watch = new LeaderChangeDetector(client.Metadata, lane.Address, this);
+        LeaderDetector = new LeaderChangeDetector(client.Metadata, brokerQueue.Address, this);
     }
 
-    internal BrokerSendQueue Lane { get; }
+    internal BrokerSendQueue BrokerQueue { get; }
 
     internal List<(PartitionBatchQueue Line, ProducerBatch Batch)> Batches { get; } = [];
 
@@ -49,7 +49,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     internal long SentAt { get; private set; }
 
     /// <summary>True once the broker has responded.</summary>
-    internal bool IsAnswered { get; private set; }
+    internal bool HasResponse { get; private set; }
 
     /// <summary>The reason that no response arrived, if any.</summary>
     internal Problem? Failure { get; private set; }
@@ -61,20 +61,20 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     internal TransactionWork? Transaction { get; private set; }
 
     /// <summary>Associates the request with a transaction. Call before sending.</summary>
-    internal void Enter(TransactionWork transaction)
+    internal void SetTransaction(TransactionWork transaction)
     {
         (Transaction, _request.TransactionalId, VersionMax) = (transaction, transaction.Id, transaction.Identity.VersionMax(Api));
         transaction.BeginRequest();
     }
 
     /// <summary>Adds a sealed and stamped batch; a request has one for each partition at most.</summary>
-    internal void Add(PartitionBatchQueue line, ProducerBatch batch)
+    internal void Add(PartitionBatchQueue queue, ProducerBatch batch)
     {
-        Batches.Add((line, batch));
+        Batches.Add((queue, batch));
         _bytes += batch.SealedBytes;
         if (!_idlePartitions.TryPop(out var partition)) partition = new ProduceRequest.PartitionProduceData();
-        (partition.Index, partition.Records) = (line.Partition.Partition, new WireRecords(batch.Memory));
-        TopicOf(line.Partition.Topic, line.TopicId).PartitionData.Add(partition);
+        (partition.Index, partition.Records) = (queue.Partition.Partition, new WireRecords(batch.Memory));
+        TopicOf(queue.Partition.Topic, queue.TopicId).PartitionData.Add(partition);
     }
 
     /// <summary>Sends the request. The sender is notified of the result.</summary>
@@ -85,13 +85,13 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     }
 
     /// <inheritdoc/>
-    internal override IContinuation Take(Payload frame)
+    internal override IContinuation OnResponse(Payload frame)
     {
         try
         {
             // Send has set _connection.
             if (!ProduceResponseReader.TryRead(frame.Memory, Version, Batches, _baseOffsets)) _response = _connection!.Decode<ProduceResponse>(frame, Api, Version);
-            IsAnswered = true;
+            HasResponse = true;
         }
         catch (Exception e)
         {
@@ -103,7 +103,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
             frame.Release();
         }
 
-        _sender.Note(this);
+        _sender.EnqueueCompleted(this);
         return _sender;
     }
 
@@ -111,8 +111,8 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     internal override void Fail(Problem problem, bool mayHaveArrived)
     {
         (Failure, MayHaveArrived) = (problem, mayHaveArrived);
-        _sender.Note(this);
-        _sender.Begin(mayRunPrograms: false);
+        _sender.EnqueueCompleted(this);
+        _sender.Continue(mayRunUserCode: false);
     }
 
     /// <summary>Returns a batch's error and base offset.</summary>
@@ -120,14 +120,14 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
     {
         if (Failure is not null) return (Failure, -1);
         if (_response is null) return (None, _baseOffsets[index]);
-        var line = Batches[index].Line;
-        var result = _response.Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == line.Partition.Topic : t.TopicId == line.TopicId)
-            ?.PartitionResponses.Find(p => p.Index == line.Partition.Partition);
+        var queue = Batches[index].Line;
+        var result = _response.Responses.Find(t => t.TopicId == Guid.Empty ? t.Name == queue.Partition.Topic : t.TopicId == queue.TopicId)
+            ?.PartitionResponses.Find(p => p.Index == queue.Partition.Partition);
         if (result is null)
-            return (new Problem(ErrorCode.UnknownServerError, Lane.Address.ToString(), "The Produce response does not include the partition."), -1);
+            return (new Problem(ErrorCode.UnknownServerError, BrokerQueue.Address.ToString(), "The Produce response does not include the partition."), -1);
         if (result.ErrorCode == ErrorCode.None) return (None, result.BaseOffset);
         var detail = result.RecordErrors.Count > 0 ? result.RecordErrors[0].BatchIndexErrorMessage : null;
-        return (new Problem(Problem.ByName(result.ErrorCode), Lane.Address.ToString(), detail ?? result.ErrorMessage), -1);
+        return (new Problem(Problem.ByName(result.ErrorCode), BrokerQueue.Address.ToString(), detail ?? result.ErrorMessage), -1);
     }
 
     /// <summary>Resets the request for reuse. Call only after a response, and only if its <c>LeaderChanges</c> cannot be running.</summary>
@@ -147,7 +147,7 @@ internal sealed class ProduceExchange : PendingCall, IEnumerable<TopicPartition>
 
         _request.TopicData.Clear();
         Batches.Clear();
-        (_bytes, IsAnswered, _response) = (0, false, null);
+        (_bytes, HasResponse, _response) = (0, false, null);
     }
 
     /// <inheritdoc/>

@@ -42,8 +42,8 @@ internal static class ProduceResponseReader
                 // Expect the partitions in request order.
                 var partition = reader.ReadInt32();
                 if (baseOffsets.Count == batches.Count) return false;
-                var asked = batches[baseOffsets.Count].Line;
-                if (partition != asked.Partition.Partition || !(hasIds ? id == asked.TopicId : Ascii.Equals(name, asked.Partition.Topic))) return false;
+                var requested = batches[baseOffsets.Count].Line;
+                if (partition != requested.Partition.Partition || !(hasIds ? id == requested.TopicId : Ascii.Equals(name, requested.Partition.Topic))) return false;
                 if (reader.ReadInt16() != (short)ErrorCode.None) return false;
                 baseOffsets.Add(reader.ReadInt64());
                 reader.Skip(2 * sizeof(long)); // log append time, log start offset

@@ -86,7 +86,7 @@ public sealed class Producer<TKey, TValue> : IRaftLogProducer<TKey, TValue>
     /// </summary>
     /// <inheritdoc cref="BeginTransactionAsync"/>
     public async Task InitTransactionsAsync(CancellationToken ct = default) =>
-        await Session.LeaveAsync(await Session.BeginAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
+        await Session.AbortIfOpenAsync(await Session.BeginAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false);
 
     /// <summary>Begins a transaction. A producer runs one transaction at a time, so this waits for the previous transaction to end.</summary>
     /// <param name="ct">Cancels the wait.</param>

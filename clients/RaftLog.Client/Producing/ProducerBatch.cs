@@ -15,7 +15,7 @@ internal sealed class ProducerBatch
     private readonly List<(int Index, FlushScope? Scope)> _runs;
     private RecordBatchBuilder? _records;
     private Payload? _bytes;
-    private bool _isHalf;
+    private bool _isSplit;
     private volatile bool _isSealed;
 
     /// <summary>Creates an empty batch. Call <c>Open</c> before use.</summary>
@@ -24,10 +24,10 @@ internal sealed class ProducerBatch
     {
     }
 
-    private ProducerBatch(TopicPartition partition, BatchCompletion receipt, int first, List<(int Index, FlushScope? Scope)> runs) =>
-        (_partition, Receipt, _first, _runs) = (partition, receipt, first, runs);
+    private ProducerBatch(TopicPartition partition, BatchCompletion completion, int first, List<(int Index, FlushScope? Scope)> runs) =>
+        (_partition, Results, _first, _runs) = (partition, completion, first, runs);
 
-    internal BatchCompletion Receipt { get; private set; }
+    internal BatchCompletion Results { get; private set; }
 
     /// <summary>A timestamp of the client's clock.</summary>
     internal long OpenedAt { get; private set; }
@@ -41,19 +41,19 @@ internal sealed class ProducerBatch
     internal bool IsUrgent { get; set; }
 
     /// <summary>The producer id, epoch and base sequence; null until assigned.</summary>
-    internal BatchSequence? Number { get; set; }
+    internal BatchSequence? Sequence { get; set; }
 
     /// <summary>True if an attempt ended with an unknown outcome.</summary>
     internal bool MayBeWritten { get; set; }
 
     /// <summary>True for a part of a batch that may have been written as a whole. The broker would not recognise the part as a duplicate.</summary>
-    internal bool IsPartInDoubt { get; set; }
+    internal bool IsSplitWithUnknownOutcome { get; set; }
 
     /// <summary>The number of later batches that were acknowledged before this batch.</summary>
-    internal int PassedBy { get; set; }
+    internal int LaterBatchesWritten { get; set; }
 
     /// <summary>True once the records' results are reported. The batch then matters only for later sequence numbers.</summary>
-    internal bool IsOver { get; private set; }
+    internal bool IsCompleted { get; private set; }
 
     internal bool IsSealed => _isSealed;
 
@@ -68,8 +68,8 @@ internal sealed class ProducerBatch
     internal void Open(RecordBatchBuilder records, long openedAt)
     {
         (_records, OpenedAt, _isSealed) = (records, openedAt, false);
-        (Count, ChargedBytes, PassedBy, Number) = (0, 0, 0, null);
-        IsUrgent = MayBeWritten = IsOver = false;
+        (Count, ChargedBytes, LaterBatchesWritten, Sequence) = (0, 0, 0, null);
+        IsUrgent = MayBeWritten = IsCompleted = false;
         _runs.Clear();
     }
 
@@ -81,12 +81,12 @@ internal sealed class ProducerBatch
         if (Count == 0 || _runs[^1].Scope != record.Scope) _runs.Add((Count, record.Scope));
         if (send is null)
         {
-            Receipt.Hold();
+            Results.PreventReuse();
         }
         else
         {
             send.Index = Count;
-            Receipt.Add(send);
+            Results.Add(send);
         }
 
         return Count++;
@@ -115,14 +115,14 @@ internal sealed class ProducerBatch
     }
 
     /// <summary>Writes the producer id, epoch and base sequence into the batch header.</summary>
-    internal void Stamp()
+    internal void WriteSequence()
     {
-        var number = Number!.Value; // assigned by TryTake
-        RecordBatch.StampProducer(_bytes!.Span, number.ProducerId, number.Epoch, number.Sequence);
+        var sequence = Sequence!.Value; // assigned by TryTake
+        RecordBatch.StampProducer(_bytes!.Span, sequence.ProducerId, sequence.Epoch, sequence.Sequence);
     }
 
     /// <summary>Splits the batch in two, keeping the sequence numbers. The second half holds the memory reservation of both.</summary>
-    internal (ProducerBatch First, ProducerBatch Second) Halve(RecordBatchOptions options, PayloadPool pool)
+    internal (ProducerBatch First, ProducerBatch Second) Split(RecordBatchOptions options, PayloadPool pool)
     {
         var half = Count / 2;
         using var reader = new RecordBatchReader(_bytes!.Span, int.MaxValue); // sealed
@@ -139,20 +139,20 @@ internal sealed class ProducerBatch
     /// <returns>True if the batch is no longer referenced and can be reused.</returns>
     internal bool ReportWritten(long baseOffset)
     {
-        if (IsOver) return false;
-        IsOver = true;
-        Receipt.Written(_first, Count, baseOffset);
-        if (_isHalf) return false;
-        if (!Receipt.TryReset()) Receipt = new BatchCompletion(_partition);
+        if (IsCompleted) return false;
+        IsCompleted = true;
+        Results.Written(_first, Count, baseOffset);
+        if (_isSplit) return false;
+        if (!Results.TryReset()) Results = new BatchCompletion(_partition);
         return true;
     }
 
     /// <summary>Fails its records.</summary>
     internal void ReportFailed(RaftLogException failure)
     {
-        if (IsOver) return;
-        IsOver = true;
-        Receipt.Failed(_first, Count, failure);
+        if (IsCompleted) return;
+        IsCompleted = true;
+        Results.Failed(_first, Count, failure);
     }
 
     /// <summary>Releases the buffer and the memory reservation. The batch must not be sent again.</summary>
@@ -181,17 +181,17 @@ internal sealed class ProducerBatch
     {
         var builder = new RecordBatchBuilder(options);
         for (var i = 0; i < count && records.MoveNext(); i++) builder.AppendCopy(records.Current, i, baseTimestamp + records.Current.TimestampDelta);
-        return new ProducerBatch(_partition, Receipt, _first + from, _runs)
+        return new ProducerBatch(_partition, Results, _first + from, _runs)
         {
             OpenedAt = OpenedAt,
             Count = count,
-            IsOver = IsOver,
+            IsCompleted = IsCompleted,
             MayBeWritten = MayBeWritten,
-            IsPartInDoubt = MayBeWritten,
-            Number = Number?.Plus(from),
+            IsSplitWithUnknownOutcome = MayBeWritten,
+            Sequence = Sequence?.Plus(from),
             _bytes = builder.ToPayload(pool),
             _isSealed = true,
-            _isHalf = true,
+            _isSplit = true,
         };
     }
 }

@@ -18,7 +18,7 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private const int BufferBytesMax = 1 << 20;
     private const int BufferOverheadBytes = 128;
 
-    private static readonly TimeSpan LastWordsTimeMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinalCleanupTimeout = TimeSpan.FromSeconds(1);
 
     private readonly RaftLogClient _client;
     private readonly ProducerSettings _settings;
@@ -28,8 +28,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     private readonly BuilderPool _builders;
     private readonly AdmissionQueues _waiting;
     private readonly BatchSender _sender;
-    private readonly ProducerTimeouts _times;
-    private readonly Func<string, TopicQueues> _createLines;
+    private readonly ProducerTimeouts _timeouts;
+    private readonly Func<string, TopicQueues> _createQueues;
     private readonly Lazy<Task> _disposal;
     private TimeSpan _disposeTimeout;
     private int _idleBytes;
@@ -43,10 +43,10 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         _builders = new BuilderPool(settings);
         _waiting = new AdmissionQueues(client, settings, this);
         _sender = new BatchSender(client, settings, connections, _builders, _report, Sends);
-        _times = ProducerTimeouts.Of(settings, client.Options);
+        _timeouts = ProducerTimeouts.Of(settings, client.Options);
         _disposeTimeout = settings.DisposeTimeout;
         _disposal = new Lazy<Task>(DisposeOnceAsync);
-        _createLines = _ => new TopicQueues(settings.BatchBytes, CreateLine);
+        _createQueues = _ => new TopicQueues(settings.BatchBytes, CreateQueue);
     }
 
     internal string ClientId => _client.Options.ClientId;
@@ -55,12 +55,12 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal PendingSends Sends { get; }
 
     /// <summary>True when every record has its result.</summary>
-    internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static line => line.IsEmpty);
+    internal bool IsEmpty => _topics.Values.SelectMany(static t => t.All).All(static queue => queue.IsEmpty);
 
     private TimeProvider Time => _client.Options.TimeProvider;
 
-    /// <inheritdoc cref="BatchSender.Enter"/>
-    internal void Enter(TransactionWork transaction) => _sender.Enter(transaction);
+    /// <inheritdoc cref="BatchSender.SetTransaction"/>
+    internal void SetTransaction(TransactionWork transaction) => _sender.SetTransaction(transaction);
 
     /// <summary>Rents a serialization buffer. It is returned when the record is appended, or by <see cref="Return"/>.</summary>
     internal SerializedRecord Rent()
@@ -112,13 +112,13 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     }
 
     /// <summary>Sends all previously added records and waits for their results.</summary>
-    internal Task FlushAsync(CancellationToken ct) => _report.FlushAsync(SettleAsync, ct);
+    internal Task FlushAsync(CancellationToken ct) => _report.FlushAsync(WaitForResultsAsync, ct);
 
     /// <inheritdoc cref="FlushReport.EnterScope"/>
     internal FlushScope EnterScope() => _report.EnterScope();
 
     /// <summary>Like <see cref="FlushAsync"/>, but leaves failures for the next flush or the disposal to report.</summary>
-    internal async Task SettleAsync(CancellationToken ct)
+    internal async Task WaitForResultsAsync(CancellationToken ct)
     {
         if (_waiting.WaitForAsyncRecordsAsync() is { IsCompleted: false } admitted)
         {
@@ -134,11 +134,11 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     {
         try
         {
-            await SettleAsync(ct).ConfigureAwait(false);
+            await WaitForResultsAsync(ct).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            _disposeTimeout = LastWordsTimeMax;
+            _disposeTimeout = FinalCleanupTimeout;
         }
     }
 
@@ -174,22 +174,22 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     internal Delivery Append(
         TopicView topic, SerializedRecord record, in RecordOptions options, ReadOnlySpan<RecordHeader> headers, int bytes, PendingSend? send)
     {
-        var isLone = send is not null && (send.IsLone = Sends.Begin());
+        var isSequential = send is not null && (send.IsSequential = Sends.Begin());
         try
         {
-            var lines = _topics.GetOrAdd(topic.Name, _createLines);
-            var line = lines.Of(topic, PartitionOf(topic, lines, record, options, bytes));
+            var queues = _topics.GetOrAdd(topic.Name, _createQueues);
+            var queue = queues.Of(topic, PartitionOf(topic, queues, record, options, bytes));
 
             // Disposal misses a queue that is created concurrently, so close it here.
-            if (_isDisposed) line.Close();
+            if (_isDisposed) queue.Close();
             var timestamp = (options.Timestamp ?? Time.GetUtcNow()).ToUnixTimeMilliseconds();
-            var (delivery, full, isNews) = line.Append(record, timestamp, headers, bytes, send, _builders, Time.GetTimestamp());
+            var (delivery, full, needsSender) = queue.Append(record, timestamp, headers, bytes, send, _builders, Time.GetTimestamp());
             Return(record);
             if (full is not null) _builders.Return(full.Seal(_client.Services.Frames));
-            if (full is not null || isNews)
+            if (full is not null || needsSender)
             {
-                if (send is null || (_settings.Linger > TimeSpan.Zero && !isLone)) _sender.Notice(line);
-                else _sender.Serve(line);
+                if (send is null || (_settings.Linger > TimeSpan.Zero && !isSequential)) _sender.Schedule(queue);
+                else _sender.ScheduleInline(queue);
             }
 
             return delivery;
@@ -205,15 +205,15 @@ internal sealed class RecordAccumulator : IAsyncDisposable
     /// <summary>Sends the batches without linger. The task completes when all have their results, and never fails.</summary>
     private Task FlushBatchesAsync()
     {
-        var receipts = new List<Task>();
-        foreach (var line in _topics.Values.SelectMany(static t => t.All))
+        var completions = new List<Task>();
+        foreach (var queue in _topics.Values.SelectMany(static t => t.All))
         {
-            var before = receipts.Count;
-            line.Flush(receipts);
-            if (receipts.Count > before) _sender.Notice(line);
+            var before = completions.Count;
+            queue.Flush(completions);
+            if (completions.Count > before) _sender.Schedule(queue);
         }
 
-        return Task.WhenAll(receipts);
+        return Task.WhenAll(completions);
     }
 
     private async Task DisposeOnceAsync()
@@ -231,19 +231,19 @@ internal sealed class RecordAccumulator : IAsyncDisposable
         }
 
         _isDisposed = true;
-        foreach (var line in _topics.Values.SelectMany(static t => t.All)) line.Close();
-        var settling = FlushBatchesAsync();
-        await settling.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!settling.IsCompleted) _sender.GiveUp();
-        await settling.ConfigureAwait(false);
+        foreach (var queue in _topics.Values.SelectMany(static t => t.All)) queue.Close();
+        var flushing = FlushBatchesAsync();
+        await flushing.WaitAsync(timeout, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!flushing.IsCompleted) _sender.AbortBatches();
+        await flushing.ConfigureAwait(false);
 
         // Only log: throwing from dispose could hide the caller's exception. To see failures, callers flush or await the deliveries.
         if (_report.TakeUnreported() is { } lost) ProducerLog.Undelivered(ProducerLog.Of(_client), lost.Records, lost.First.Message);
         _sender.Dispose();
-        _client.Forget(this);
+        _client.Unregister(this);
     }
 
-    private int PartitionOf(TopicView topic, TopicQueues lines, SerializedRecord record, in RecordOptions options, int bytes)
+    private int PartitionOf(TopicView topic, TopicQueues queues, SerializedRecord record, in RecordOptions options, int bytes)
     {
         if (options.Partition is { } chosen)
         {
@@ -253,8 +253,8 @@ internal sealed class RecordAccumulator : IAsyncDisposable
                     nameof(options), chosen, $"Topic {topic.Name} has no partition {chosen}: valid partitions are 0 to {topic.Partitions.Length - 1}.");
         }
 
-        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? lines.Sticky.Next(topic, bytes);
+        return (options.Partitioner ?? _settings.Partitioner).PartitionOf(topic.Name, record.Key, topic.Partitions.Length) ?? queues.Sticky.Next(topic, bytes);
     }
 
-    private PartitionBatchQueue CreateLine(TopicPartition partition) => new(partition, _times, _settings.BatchBytes, Time, _client.Memory);
+    private PartitionBatchQueue CreateQueue(TopicPartition partition) => new(partition, _timeouts, _settings.BatchBytes, Time, _client.Memory);
 }

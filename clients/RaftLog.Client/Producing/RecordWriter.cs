@@ -31,7 +31,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
         catch
         {
-            send.Forget();
+            send.UnregisterCancellation();
             throw;
         }
 
@@ -49,7 +49,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         }
         catch
         {
-            send.Forget();
+            send.UnregisterCancellation();
             throw;
         }
     }
@@ -61,7 +61,7 @@ internal sealed class RecordWriter<TKey, TValue>(RecordAccumulator records, ISer
         try
         {
             var written = await SendUntracedAsync(topic, key, value, isTombstone, ProducerTelemetry.WithTraceContext(options, span), ct).ConfigureAwait(false);
-            span.Tell(written);
+            span.SetResultTags(written);
             return written;
         }
         catch (Exception e)

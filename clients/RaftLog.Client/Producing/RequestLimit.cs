@@ -28,7 +28,7 @@ internal sealed class RequestLimit(BrokerAddress broker)
         try
         {
             using var response = await client.Calls
-                .AskAsync<DescribeConfigsRequest, DescribeConfigsResponse>(broker, request, client.Calls.LookTimeout, CancellationToken.None).ConfigureAwait(false);
+                .RequestAsync<DescribeConfigsRequest, DescribeConfigsResponse>(broker, request, client.Calls.ProbeTimeout, CancellationToken.None).ConfigureAwait(false);
             var value = response.Body.Results.SelectMany(static r => r.Configs).FirstOrDefault(static c => c.Name == ConfigName)?.Value;
             return int.TryParse(value, CultureInfo.InvariantCulture, out var limit) ? limit : int.MaxValue;
         }

@@ -17,11 +17,11 @@ internal sealed class StickyPartition(int batchBytes)
     {
         lock (_gate)
         {
-            var isUsable = (uint)_current < (uint)topic.Partitions.Length && (topic.Partitions[_current].Leader >= 0 || topic.Led.Length == 0);
+            var isUsable = (uint)_current < (uint)topic.Partitions.Length && (topic.Partitions[_current].Leader >= 0 || topic.AvailablePartitions.Length == 0);
             if (!isUsable || _bytes >= batchBytes)
             {
                 // Pick a leaderless partition only if no partition has a leader.
-                _current = topic.Led.Length > 0 ? topic.Led[Random.Shared.Next(topic.Led.Length)] : Random.Shared.Next(topic.Partitions.Length);
+                _current = topic.AvailablePartitions.Length > 0 ? topic.AvailablePartitions[Random.Shared.Next(topic.AvailablePartitions.Length)] : Random.Shared.Next(topic.Partitions.Length);
                 _bytes = 0;
             }
 

@@ -6,25 +6,25 @@ namespace RaftLog.Client.Producing;
 internal sealed class TopicQueues(int batchBytes, Func<TopicPartition, PartitionBatchQueue> create)
 {
     private readonly Lock _gate = new();
-    private volatile PartitionBatchQueue[] _lines = [];
+    private volatile PartitionBatchQueue[] _queues = [];
 
     internal StickyPartition Sticky { get; } = new(batchBytes);
 
-    internal IReadOnlyList<PartitionBatchQueue> All => _lines;
+    internal IReadOnlyList<PartitionBatchQueue> All => _queues;
 
     internal PartitionBatchQueue Of(TopicView topic, int partition)
     {
-        var lines = _lines;
-        return partition < lines.Length ? lines[partition] : Grow(topic)[partition];
+        var queues = _queues;
+        return partition < queues.Length ? queues[partition] : Grow(topic)[partition];
     }
 
     private PartitionBatchQueue[] Grow(TopicView topic)
     {
         lock (_gate)
         {
-            var lines = _lines;
-            if (lines.Length >= topic.Partitions.Length) return lines;
-            return _lines = [.. lines, .. Enumerable.Range(lines.Length, topic.Partitions.Length - lines.Length)
+            var queues = _queues;
+            if (queues.Length >= topic.Partitions.Length) return queues;
+            return _queues = [.. queues, .. Enumerable.Range(queues.Length, topic.Partitions.Length - queues.Length)
                 .Select(i => create(new TopicPartition(topic.Name, i)))];
         }
     }

@@ -16,7 +16,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     private readonly List<ConsumedRecord<TKey, TValue>> _records = [];
     private readonly bool _isAsync = keys is IAsyncRecordDeserializer<TKey> || values is IAsyncRecordDeserializer<TValue>;
     private BatchDecoder<byte[], byte[]>? _rawDecoder;
-    private RecordFormatException? _preparedRefusal;
+    private RecordFormatException? _preparedFailure;
     private bool _isPrepared;
 
     /// <summary>An optional list that receives the key hash of each record in the last batch; null entries mean no key.</summary>
@@ -26,7 +26,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
     internal Action? OnProgress { get; init; }
 
     /// <summary>The stamp for the records of the next batch.</summary>
-    internal TopicIdHash Stamp { get; set; }
+    internal TopicIdHash TopicHash { get; set; }
 
     /// <summary>The uncompressed size of the last batch.</summary>
     internal int Bytes { get; private set; }
@@ -39,25 +39,25 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
 
         // Keys and values are copied first: the fetch's buffer may be released during an await.
         _rawDecoder ??= new BatchDecoder<byte[], byte[]>(topic, Serdes.ByteArray, Serdes.ByteArray) { KeyHashes = KeyHashes };
-        _rawDecoder.Stamp = Stamp;
-        var raw = _rawDecoder.Decode(batch, out _preparedRefusal);
+        _rawDecoder.TopicHash = TopicHash;
+        var raw = _rawDecoder.Decode(batch, out _preparedFailure);
         Bytes = _rawDecoder.Bytes;
         return DeserializeAllAsync(raw, ct);
     }
 
     /// <summary>Decodes the requested records of a batch, up to the first deserialization failure. The result is valid until the next call.</summary>
     /// <param name="batch">The batch.</param>
-    /// <param name="refusal">The deserialization failure, or null.</param>
+    /// <param name="rejection">The deserialization failure, or null.</param>
     /// <exception cref="RaftLogException">The batch cannot be decompressed, or is malformed.</exception>
-    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in FetchedBatch batch, out RecordFormatException? refusal)
+    internal IReadOnlyList<ConsumedRecord<TKey, TValue>> Decode(in FetchedBatch batch, out RecordFormatException? rejection)
     {
         if (_isPrepared)
         {
-            (refusal, _isPrepared) = (_preparedRefusal, false);
+            (rejection, _isPrepared) = (_preparedFailure, false);
             return _records;
         }
 
-        refusal = null;
+        rejection = null;
         _records.Clear();
         KeyHashes?.Clear();
         using var reader = new RecordBatchReader(batch.Bytes.Span, DecompressedBytesMax);
@@ -75,7 +75,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             }
             catch (Exception e) when (e is not RaftLogException)
             {
-                refusal = new RecordFormatException(new TopicPartition(topic, batch.Partition), offset, e);
+                rejection = new RecordFormatException(new TopicPartition(topic, batch.Partition), offset, e);
                 return _records;
             }
 
@@ -100,7 +100,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             {
                 // A cancelled deserializer does not mean that the record is invalid.
                 ct.ThrowIfCancellationRequested();
-                _preparedRefusal = new RecordFormatException(new TopicPartition(topic, record.Partition), record.Offset, e);
+                _preparedFailure = new RecordFormatException(new TopicPartition(topic, record.Partition), record.Offset, e);
                 break;
             }
         }
@@ -122,7 +122,7 @@ internal sealed class BatchDecoder<TKey, TValue>(string topic, IDeserializer<TKe
             Value = record.Value.IsNull ? default : values.Deserialize(record.Value.Span, new SerializationContext(topic, IsKey: false) { Headers = headers }),
             IsTombstone = record.Value.IsNull,
             Headers = headers,
-            Stamp = Stamp,
+            TopicHash = TopicHash,
         };
     }
 

@@ -42,5 +42,5 @@ public readonly record struct ConsumedRecord<TKey, TValue>
     /// <summary>The headers, in order.</summary>
     public required IReadOnlyList<RecordHeader> Headers { get; init; }
 
-    internal TopicIdHash Stamp { get; init; }
+    internal TopicIdHash TopicHash { get; init; }
 }

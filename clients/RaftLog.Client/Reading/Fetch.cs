@@ -6,9 +6,9 @@ namespace RaftLog.Client.Reading;
 /// <typeparam name="TCursor">The owner's per-partition state.</typeparam>
 /// <param name="Leader">The broker that received the request.</param>
 /// <param name="Cursors">The partitions.</param>
-/// <param name="Answer">The pending response.</param>
+/// <param name="Response">The pending response.</param>
 /// <param name="Rows">The response's rows once it has arrived; valid until the next fetch from this leader starts.</param>
-internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<PooledResponse<FetchResponse>> Answer, List<FetchRow> Rows)
+internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, Task<PooledResponse<FetchResponse>> Response, List<FetchRow> Rows)
 {
     internal Problem? Problem { get; private set; }
 
@@ -17,7 +17,7 @@ internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, T
     {
         try
         {
-            return await Answer.ConfigureAwait(false);
+            return await Response.ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {
@@ -32,11 +32,11 @@ internal sealed record Fetch<TCursor>(BrokerAddress Leader, TCursor[] Cursors, T
     }
 
     /// <summary>Discards the fetch and disposes its response when it arrives.</summary>
-    internal void Abandon() => _ = Answer.ContinueWith(
-        static answer =>
+    internal void Abandon() => _ = Response.ContinueWith(
+        static response =>
         {
-            if (answer.IsCompletedSuccessfully) answer.Result.Dispose();
-            else _ = answer.Exception;
+            if (response.IsCompletedSuccessfully) response.Result.Dispose();
+            else _ = response.Exception;
         },
         CancellationToken.None,
         TaskContinuationOptions.ExecuteSynchronously,

@@ -6,10 +6,10 @@ namespace RaftLog.Client.Reading;
 /// </summary>
 internal sealed class FetchRotation
 {
-    private static long _lastPlace;
+    private static long _lastOrder;
 
     /// <summary>The sort key: lower places are fetched first.</summary>
-    internal long Place { get; private set; }
+    internal long Order { get; private set; }
 
-    internal void MoveToEnd() => Place = Interlocked.Increment(ref _lastPlace);
+    internal void MoveToEnd() => Order = Interlocked.Increment(ref _lastOrder);
 }

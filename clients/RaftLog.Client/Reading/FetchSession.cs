@@ -83,7 +83,7 @@ internal sealed class FetchSession
     /// <param name="rows">
     /// Receives a row for every partition. A partition omitted from an incremental response gets an empty row with its last known offsets.
     /// </param>
-    internal void Take(FetchRequest request, FetchResponse response, List<FetchRow> rows)
+    internal void HandleResponse(FetchRequest request, FetchResponse response, List<FetchRow> rows)
     {
         if (response.ErrorCode == ErrorCode.FetchSessionIdNotFound) _id = NoSession;
         if (response.ErrorCode != ErrorCode.None) return;

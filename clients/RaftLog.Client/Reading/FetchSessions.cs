@@ -31,9 +31,9 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         }
 
         var rows = new List<FetchRow>(cursors.Length);
-        var answer = FetchAsync(leader, state.Session, state.LastFetch, Array.ConvertAll(cursors, positionOf), limits, rows, ct);
-        lock (_gate) _sessions[leader] = (state.Session, answer);
-        return new Fetch<TCursor>(leader, cursors, answer, rows);
+        var response = FetchAsync(leader, state.Session, state.LastFetch, Array.ConvertAll(cursors, positionOf), limits, rows, ct);
+        lock (_gate) _sessions[leader] = (state.Session, response);
+        return new Fetch<TCursor>(leader, cursors, response, rows);
     }
 
     /// <summary>Frees the sessions at the brokers. Never fails; a second call returns the same task.</summary>
@@ -57,11 +57,11 @@ internal sealed class FetchSessions(RaftLogClient client, ConnectionSet connecti
         while (true)
         {
             var request = session.NewRequest(positions, limits);
-            var answer = await _leaders.AskAsync<FetchRequest, FetchResponse>(
+            var response = await _leaders.RequestAsync<FetchRequest, FetchResponse>(
                 leader, positions.Select(static p => p.Name), request, limits.WaitMax, ct, versionMax: session.VersionMax).ConfigureAwait(false);
-            session.Take(request, answer.Body, rows);
-            if (!FetchSession.IsRejected(request, answer.Body)) return answer;
-            answer.Dispose();
+            session.HandleResponse(request, response.Body, rows);
+            if (!FetchSession.IsRejected(request, response.Body)) return response;
+            response.Dispose();
         }
     }
 

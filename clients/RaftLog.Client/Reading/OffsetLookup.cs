@@ -26,12 +26,12 @@ internal static class OffsetLookup
             return all;
         }
 
-        var found = await AskAsync(client, topic, wanted, position.Timestamp, isolation, ct).ConfigureAwait(false);
+        var found = await RequestAsync(client, topic, wanted, position.Timestamp, isolation, ct).ConfigureAwait(false);
 
         // If no record is at or after the timestamp, use the end offset.
         var missing = found.Where(static f => f.Value < 0).Select(static f => f.Key).ToList();
         if (missing.Count == 0) return found;
-        foreach (var (partition, end) in await AskAsync(client, topic, missing, Position.End.Timestamp, isolation, ct).ConfigureAwait(false)) found[partition] = end;
+        foreach (var (partition, end) in await RequestAsync(client, topic, missing, Position.End.Timestamp, isolation, ct).ConfigureAwait(false)) found[partition] = end;
         return found;
     }
 
@@ -42,22 +42,22 @@ internal static class OffsetLookup
         throw new RetryDeadline($"Reading topic {topic.Name}", client.Options.CallTimeout, client.Options).Failure(problem);
     }
 
-    private static Task<Dictionary<int, long>> AskAsync(
+    private static Task<Dictionary<int, long>> RequestAsync(
         RaftLogClient client, string topic, List<int> partitions, long timestamp, Isolation isolation, CancellationToken ct)
     {
-        return client.Leaders.AskEachAsync<long>($"Looking up offsets of topic {topic}", topic, partitions, AskLeaderAsync, ct);
+        return client.Leaders.RequestEachAsync<long>($"Looking up offsets of topic {topic}", topic, partitions, RequestLeaderAsync, ct);
 
-        async Task<Problem?> AskLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> asked, Dictionary<int, long> found, RetryDeadline retryDeadline)
+        async Task<Problem?> RequestLeaderAsync(BrokerAddress leader, IReadOnlyCollection<TopicPartition> requested, Dictionary<int, long> found, RetryDeadline retryDeadline)
         {
             var row = new ListOffsetsRequest.ListOffsetsTopic { Name = topic };
-            foreach (var partition in asked)
+            foreach (var partition in requested)
                 row.Partitions.Add(new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition.Partition, Timestamp = timestamp });
             var request = new ListOffsetsRequest { ReplicaId = -1, TimeoutMs = RaftLogClientOptions.BrokerTimeoutMs(client.Options.RequestTimeout), Topics = [row] };
             request.IsolationLevel = isolation.Level();
-            using var answer = await client.Leaders
-                .AskAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, asked, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
+            using var response = await client.Leaders
+                .RequestAsync<ListOffsetsRequest, ListOffsetsResponse>(leader, requested, request, TimeSpan.Zero, ct, retryDeadline).ConfigureAwait(false);
             Problem? problem = null;
-            foreach (var partition in answer.Body.Topics.SelectMany(static t => t.Partitions))
+            foreach (var partition in response.Body.Topics.SelectMany(static t => t.Partitions))
             {
                 if (partition.ErrorCode == ErrorCode.None) found[partition.PartitionIndex] = partition.Offset;
                 else problem = Problem.OfPartitions(problem, Problem.At(new TopicPartition(topic, partition.PartitionIndex), partition.ErrorCode, leader.ToString()));

@@ -25,11 +25,11 @@ internal sealed class PartitionCursor(int partition, long next, long end)
 
     /// <summary>Extracts the batches from a fetch response and advances past them.</summary>
     /// <returns>The error, or null on success.</returns>
-    internal Problem? Take(FetchResponse.PartitionData answer, List<FetchedBatch> batches, BrokerAddress leader)
+    internal Problem? ReadBatches(FetchResponse.PartitionData response, List<FetchedBatch> batches, BrokerAddress leader)
     {
-        var records = answer.Records.Bytes;
+        var records = response.Records.Bytes;
         if (RecordBatch.ReadFrame(records.Span, out _) == OperationStatus.Done) Rotation.MoveToEnd();
-        var aborted = answer.AbortedTransactions is { Count: > 0 } transactions ? new AbortedBatches(transactions) : null;
+        var aborted = response.AbortedTransactions is { Count: > 0 } transactions ? new AbortedBatches(transactions) : null;
 
         // The last batch may be cut off.
         while (!IsAtEnd && RecordBatch.ReadFrame(records.Span, out var length) == OperationStatus.Done)

@@ -60,7 +60,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         _connections.Dispose();
-        _client.Forget(this);
+        _client.Unregister(this);
         return ValueTask.CompletedTask;
     }
 
@@ -73,7 +73,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
         await foreach (var batch in fetcher.ReadAsync(from, until, ct).ConfigureAwait(false))
         {
             await decoder.PrepareAsync(batch, ct).ConfigureAwait(false);
-            var records = decoder.Decode(batch, out var refusal);
+            var records = decoder.Decode(batch, out var rejection);
             foreach (var record in records)
             {
                 ct.ThrowIfCancellationRequested();
@@ -81,7 +81,7 @@ public sealed class Reader<TKey, TValue> : IAsyncDisposable
                 yield return record;
             }
 
-            if (refusal is not null) throw refusal.WithRecordOf(batch);
+            if (rejection is not null) throw rejection.WithRecordOf(batch);
         }
     }
 }

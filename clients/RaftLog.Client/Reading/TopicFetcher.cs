@@ -13,8 +13,8 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private readonly FetchSessions _sessions = new(client, connections);
     private readonly List<Fetch<PartitionCursor>> _fetches = [];
     private readonly List<FetchedBatch> _batches = [];
-    private RetryDeadline? _searchPauses;
-    private Task? _search;
+    private RetryDeadline? _leaderLookupBackoff;
+    private Task? _leaderLookup;
     private PartitionCursor[] _cursors = [];
     private Guid _topicId;
     private Position _from = Position.Earliest;
@@ -52,9 +52,9 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
                         continue;
                     }
 
-                    using var answer = await fetch.TryGetAsync().ConfigureAwait(false);
+                    using var response = await fetch.TryGetAsync().ConfigureAwait(false);
                     _batches.Clear();
-                    problem = answer is null ? fetch.Problem : await TakeAsync(fetch, answer.Body, ct).ConfigureAwait(false);
+                    problem = response is null ? fetch.Problem : await HandleResponseAsync(fetch, response.Body, ct).ConfigureAwait(false);
                     if (problem is null) StartFetches(end.Token);
                     foreach (var batch in _batches) yield return batch;
                     foreach (var cursor in fetch.Cursors) OnReached?.Invoke(cursor.Partition, Math.Min(cursor.Next, cursor.End));
@@ -68,9 +68,9 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
 
                 if (problem.Code == ErrorCode.UnknownTopicOrPartition && client.Metadata.View.IsMissing(topic)) problem = ClusterMetadata.NoSuchTopic(topic);
                 retryDeadline ??= new RetryDeadline($"Reading topic {topic}", client.Options.CallTimeout, client.Options);
-                if (!problem.MayPass) throw retryDeadline.Failure(problem);
-                await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
-                await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
+                if (!problem.MayBeTransient) throw retryDeadline.Failure(problem);
+                await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
+                await client.Metadata.RefreshAsync().WaitAsync(ct).ConfigureAwait(false);
             }
         }
         finally
@@ -88,9 +88,9 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     /// </summary>
     private async Task CheckStartsAsync(Dictionary<int, long> ends, CancellationToken ct)
     {
-        List<int> behind = [.. _cursors.Where(c => c.Next > c.End && ends.ContainsKey(c.Partition)).Select(static c => c.Partition)];
-        if (behind.Count == 0) return;
-        var logEnds = await OffsetLookup.FindAsync(client, topic, Position.End, ct, behind).ConfigureAwait(false);
+        List<int> beyondEnd = [.. _cursors.Where(c => c.Next > c.End && ends.ContainsKey(c.Partition)).Select(static c => c.Partition)];
+        if (beyondEnd.Count == 0) return;
+        var logEnds = await OffsetLookup.FindAsync(client, topic, Position.End, ct, beyondEnd).ConfigureAwait(false);
         if (Array.Find(_cursors, c => logEnds.TryGetValue(c.Partition, out var end) && c.Next > end) is not { } lost) return;
         throw new RetryDeadline($"Reading topic {topic}", client.Options.CallTimeout, client.Options)
             .Failure(new Problem(ErrorCode.OffsetOutOfRange, null, Describe(lost, ErrorCode.OffsetOutOfRange)));
@@ -113,15 +113,15 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
         {
             if (cursor.IsAtEnd || cursor.IsFetching) continue;
             if (!view.TryGetLeader(new TopicPartition(topic, cursor.Partition), out var leader)) isLeaderMissing = true;
-            else if (!IsAsked(leader)) StartFetch(view, leader, ct);
+            else if (!HasFetchInFlight(leader)) StartFetch(view, leader, ct);
         }
 
-        if (!isLeaderMissing) _searchPauses = null;
-        else if (_fetches.Count > 0) _search ??= SearchAsync(ct);
+        if (!isLeaderMissing) _leaderLookupBackoff = null;
+        else if (_fetches.Count > 0) _leaderLookup ??= LookUpLeadersAsync(ct);
         return _fetches.Count > 0;
     }
 
-    private bool IsAsked(BrokerAddress leader)
+    private bool HasFetchInFlight(BrokerAddress leader)
     {
         foreach (var fetch in _fetches)
         {
@@ -134,32 +134,32 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
     private void StartFetch(ClusterView view, BrokerAddress leader, CancellationToken ct)
     {
         PartitionCursor[] cursors = [.. _cursors
-            .Where(c => !c.IsAtEnd && !c.IsFetching && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var its) && its == leader)
-            .OrderBy(static c => c.Rotation.Place)];
+            .Where(c => !c.IsAtEnd && !c.IsFetching && view.TryGetLeader(new TopicPartition(topic, c.Partition), out var current) && current == leader)
+            .OrderBy(static c => c.Rotation.Order)];
         foreach (var cursor in cursors) cursor.IsFetching = true;
         _fetches.Add(_sessions.Start(leader, cursors, c => new FetchPosition(new TopicPartition(topic, c.Partition), _topicId, c.Next), limits, ct));
     }
 
     /// <summary>Refreshes the metadata for leaderless partitions after a backoff, while the other partitions are read.</summary>
-    private async Task SearchAsync(CancellationToken ct)
+    private async Task LookUpLeadersAsync(CancellationToken ct)
     {
-        _searchPauses ??= new RetryDeadline($"Reading topic {topic}", TimeSpan.MaxValue, client.Options);
-        await _searchPauses.PauseAsync(new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
-        await client.Metadata.RenewAsync().WaitAsync(ct).ConfigureAwait(false);
+        _leaderLookupBackoff ??= new RetryDeadline($"Reading topic {topic}", TimeSpan.MaxValue, client.Options);
+        await _leaderLookupBackoff.BackOffAsync(new Problem(ErrorCode.LeaderNotAvailable), ct).ConfigureAwait(false);
+        await client.Metadata.RefreshAsync().WaitAsync(ct).ConfigureAwait(false);
     }
 
     /// <summary>Waits for a fetch to finish. Returns null if the metadata refresh finishes first.</summary>
     private async Task<Fetch<PartitionCursor>?> NextAsync()
     {
-        if (_search is null && _fetches.Count == 1) await ((Task)_fetches[0].Answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        else await Task.WhenAny([.. _fetches.Select(static Task (f) => f.Answer), .. _search is null ? [] : (Task[])[_search]]).ConfigureAwait(false);
-        if (_search is { IsCompleted: true })
+        if (_leaderLookup is null && _fetches.Count == 1) await ((Task)_fetches[0].Response).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        else await Task.WhenAny([.. _fetches.Select(static Task (f) => f.Response), .. _leaderLookup is null ? [] : (Task[])[_leaderLookup]]).ConfigureAwait(false);
+        if (_leaderLookup is { IsCompleted: true })
         {
-            _search = null;
+            _leaderLookup = null;
             return null;
         }
 
-        var fetch = _fetches.Find(static f => f.Answer.IsCompleted)!; // one fetch has completed
+        var fetch = _fetches.Find(static f => f.Response.IsCompleted)!; // one fetch has completed
         _fetches.Remove(fetch);
         foreach (var cursor in fetch.Cursors) cursor.IsFetching = false;
         return fetch;
@@ -167,14 +167,14 @@ internal sealed class TopicFetcher(RaftLogClient client, ConnectionSet connectio
 
     /// <summary>Extracts the batches from a response and advances the cursors past them.</summary>
     /// <returns>The error of a failed partition, or null.</returns>
-    private async ValueTask<Problem?> TakeAsync(Fetch<PartitionCursor> fetch, FetchResponse response, CancellationToken ct)
+    private async ValueTask<Problem?> HandleResponseAsync(Fetch<PartitionCursor> fetch, FetchResponse response, CancellationToken ct)
     {
         if (response.ErrorCode != ErrorCode.None) return new Problem(response.ErrorCode, fetch.Leader.ToString());
         Problem? problem = null;
         foreach (var (index, partition) in fetch.Rows)
         {
             var cursor = fetch.Cursors[index];
-            if (partition.ErrorCode == ErrorCode.None) problem = cursor.Take(partition, _batches, fetch.Leader) ?? problem;
+            if (partition.ErrorCode == ErrorCode.None) problem = cursor.ReadBatches(partition, _batches, fetch.Leader) ?? problem;
             else if (partition.ErrorCode != ErrorCode.OffsetOutOfRange || !await SkipDeletedAsync(cursor, ct).ConfigureAwait(false))
                 problem = new Problem(Problem.ByName(partition.ErrorCode), fetch.Leader.ToString(), Describe(cursor, partition.ErrorCode));
         }

@@ -18,7 +18,7 @@ internal static class RawRecords
             Value = record.Value is null ? default : await ReadAsync(record.Value, values, context with { IsKey = false }, ct).ConfigureAwait(false),
             IsTombstone = record.IsTombstone,
             Headers = record.Headers,
-            Stamp = record.Stamp,
+            TopicHash = record.TopicHash,
         };
     }
 

@@ -93,16 +93,16 @@ internal sealed class LagMonitor(RaftLogClient client, ConsumerFlow flow)
     {
         while (topic.Where(static p => !p.IsEnding).ToList() is { Count: > 0 } owned)
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.FetchState.Ending)]);
+            using var linked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. owned.Select(static p => p.FetchState.EndToken)]);
             try
             {
                 List<int> numbers = [.. owned.Select(static p => p.Id.Partition)];
-                var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, either.Token, numbers, flow.Settings.Limits.Isolation)
+                var ends = await OffsetLookup.FindAsync(client, topic.Key, Position.End, linked.Token, numbers, flow.Settings.Limits.Isolation)
                     .ConfigureAwait(false);
                 foreach (var partition in owned) partition.EndOffset = ends[partition.Id.Partition];
                 return;
             }
-            catch (OperationCanceledException) when (either.IsCancellationRequested && !ct.IsCancellationRequested)
+            catch (OperationCanceledException) when (linked.IsCancellationRequested && !ct.IsCancellationRequested)
             {
                 // A partition was revoked or repositioned by a seek. Retry with the partitions still owned.
             }

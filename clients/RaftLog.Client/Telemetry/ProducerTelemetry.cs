@@ -18,7 +18,7 @@ internal static class ProducerTelemetry
         options with { Headers = TraceContext.AddTo(options.Headers, span) };
 
     /// <summary>Tags a span with the record's partition and offset.</summary>
-    internal static void Tell(this Activity? span, in RecordMetadata written) =>
+    internal static void SetResultTags(this Activity? span, in RecordMetadata written) =>
         span?.SetTag("messaging.destination.partition.id", $"{written.Partition}").SetTag("messaging.kafka.offset", written.Offset);
 
     /// <summary>Records the metrics for a batch's final result.</summary>
@@ -26,7 +26,7 @@ internal static class ProducerTelemetry
     /// <param name="records">The number of records.</param>
     /// <param name="duration">The time since the first record was added.</param>
     /// <param name="error">The error; None if the batch was written.</param>
-    internal static void Ended(TopicPartition partition, int records, TimeSpan duration, ErrorCode error)
+    internal static void RecordBatchResult(TopicPartition partition, int records, TimeSpan duration, ErrorCode error)
     {
         if (!Instruments.Sent.Enabled && !Instruments.SendDuration.Enabled) return;
         var tags = Instruments.Tags("send", "send", partition.Topic);

@@ -87,5 +87,5 @@ public sealed class Transaction<TKey, TValue> : IRaftLogTransaction<TKey, TValue
     /// <summary>
     /// Aborts the transaction if it is open, waiting up to <see cref="ProducerOptions{TKey,TValue}.DisposeTimeout"/>. Does not throw.
     /// </summary>
-    public ValueTask DisposeAsync() => Outcome == TransactionOutcome.Open ? new(_session.LeaveAsync(Work)) : ValueTask.CompletedTask;
+    public ValueTask DisposeAsync() => Outcome == TransactionOutcome.Open ? new(_session.AbortIfOpenAsync(Work)) : ValueTask.CompletedTask;
 }

@@ -13,13 +13,13 @@ namespace RaftLog.Client.Transactions;
 internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings settings, ConnectionSet connections, CancellationToken end)
 {
     /// <summary>An unresponsive coordinator must be detected before the transaction times out.</summary>
-    private static readonly TimeSpan AnswerTimeMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ResponseTimeoutMax = TimeSpan.FromSeconds(10);
 
     private readonly BrokerCalls _calls = new(client.Options, connections);
     private readonly Coordinator _coordinator = Coordinator.OfTransactions(client, settings.Id);
-    private readonly TimeSpan _timeout = client.Options.RequestTimeout < AnswerTimeMax ? client.Options.RequestTimeout : AnswerTimeMax;
+    private readonly TimeSpan _timeout = client.Options.RequestTimeout < ResponseTimeoutMax ? client.Options.RequestTimeout : ResponseTimeoutMax;
     private volatile Problem? _lastProblem;
-    private volatile bool _hasStrays;
+    private volatile bool _hasUnconfirmedRequests;
 
     internal string Id => settings.Id;
 
@@ -27,7 +27,7 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     internal Problem? LastProblem => _lastProblem;
 
     /// <summary>True if a request since the last <see cref="InitAsync"/> got no response and may still reach the coordinator.</summary>
-    internal bool HasStrays => _hasStrays;
+    internal bool HasUnconfirmedRequests => _hasUnconfirmedRequests;
 
     /// <summary>
     /// Requests a new epoch. Sends the previous id and epoch, so that the request fails if another producer has taken over (KIP-360).
@@ -37,14 +37,14 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
         var request = new InitProducerIdRequest
         { TransactionalId = Id, TransactionTimeoutMs = (int)Math.Ceiling(settings.Timeout.TotalMilliseconds), ProducerId = last.Id, ProducerEpoch = last.Epoch };
         var identity = last;
-        await InsistAsync(Begin($"Starting transactions as {Id}"), _coordinator, work: null, async (connection, timeout) =>
+        await RetryAsync(NewDeadline($"Starting transactions as {Id}"), _coordinator, work: null, async (connection, timeout) =>
         {
-            using var answer = await connection.CallAsync<InitProducerIdRequest, InitProducerIdResponse>(request, timeout, end).ConfigureAwait(false);
+            using var response = await connection.CallAsync<InitProducerIdRequest, InitProducerIdResponse>(request, timeout, end).ConfigureAwait(false);
             var isV2 = settings.MayUseV2 && connection.Versions.HasFeature("transaction.version", level: 2);
-            identity = new ProducerIdentity(answer.Body.ProducerId, answer.Body.ProducerEpoch, isV2);
-            return new Problem(answer.Body.ErrorCode);
+            identity = new ProducerIdentity(response.Body.ProducerId, response.Body.ProducerEpoch, isV2);
+            return new Problem(response.Body.ErrorCode);
         }, end).ConfigureAwait(false);
-        _hasStrays = false;
+        _hasUnconfirmedRequests = false;
         return identity;
     }
 
@@ -54,10 +54,10 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
         { V3AndBelowTransactionalId = Id, V3AndBelowProducerId = work.Identity.Id, V3AndBelowProducerEpoch = work.Identity.Epoch };
         foreach (var topic in partitions.GroupBy(static p => p.Topic, static p => p.Partition))
             request.V3AndBelowTopics.Add(new AddPartitionsToTxnRequest.AddPartitionsToTxnTopic { Name = topic.Key, Partitions = [.. topic] });
-        return InsistAsync(Begin($"Adding partitions to a transaction of {Id}"), _coordinator, work, async (connection, timeout) =>
+        return RetryAsync(NewDeadline($"Adding partitions to a transaction of {Id}"), _coordinator, work, async (connection, timeout) =>
         {
-            using var answer = await connection.CallAsync<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(request, timeout, end).ConfigureAwait(false);
-            return Worst(connection, answer.Body.ResultsByTopicV3AndBelow
+            using var response = await connection.CallAsync<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(request, timeout, end).ConfigureAwait(false);
+            return MostSevereProblem(connection, response.Body.ResultsByTopicV3AndBelow
                 .SelectMany(static t => t.ResultsByPartition, static (t, p) => (new TopicPartition(t.Name, p.PartitionIndex), p.PartitionErrorCode)));
         }, end);
     }
@@ -68,47 +68,47 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     internal async Task CommitOffsetsAsync(
         TransactionWork work, GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
-        var retryDeadline = Begin($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
+        var retryDeadline = NewDeadline($"Adding offsets of group {group.GroupId} to a transaction of {Id}");
         if (group.ClusterId is { } theirs && client.ClusterId is { } ours && theirs != ours)
             throw new InvalidOperationException($"Group {group.GroupId} reads from cluster {theirs}, and {Id} writes to {ours}. A transaction cannot span clusters.");
         if (!work.Identity.IsV2) await AddGroupAsync(work, group.GroupId, retryDeadline, ct).ConfigureAwait(false);
-        await InsistAsync(retryDeadline, group.Coordinator, work, async (connection, timeout) =>
+        await RetryAsync(retryDeadline, group.Coordinator, work, async (connection, timeout) =>
         {
-            if (group.RequestFor(offsets) is not { } request) return BatchClaims.Gone;
+            if (group.RequestFor(offsets) is not { } request) return BatchClaims.PartitionLost;
             (request.TransactionalId, request.ProducerId, request.ProducerEpoch) = (Id, work.Identity.Id, work.Identity.Epoch);
-            using var answer = await connection.CallAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
+            using var response = await connection.CallAsync<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(
                 request, timeout, ct, versionMax: work.Identity.VersionMax(ApiKey.TxnOffsetCommit)).ConfigureAwait(false);
-            var problem = Worst(connection, answer.Body.Topics
+            var problem = MostSevereProblem(connection, response.Body.Topics
                 .SelectMany(static t => t.Partitions, static (t, p) => (new TopicPartition(t.Name, p.PartitionIndex), p.ErrorCode)));
-            return problem.Code == ErrorCode.UnknownMemberId ? BatchClaims.Gone : problem;
+            return problem.Code == ErrorCode.UnknownMemberId ? BatchClaims.PartitionLost : problem;
         }, ct).ConfigureAwait(false);
     }
 
     /// <summary>Commits or aborts. Retries until the producer is disposed, because the producer cannot proceed without the result.</summary>
     /// <param name="identity">The transaction's producer id and epoch.</param>
     /// <param name="commits">False to abort.</param>
-    /// <param name="doubt">Called after each attempt with an unknown outcome.</param>
+    /// <param name="onUnknownOutcome">Called after each attempt with an unknown outcome.</param>
     /// <returns>The producer id and epoch for the next transaction.</returns>
-    internal async Task<ProducerIdentity> EndAsync(ProducerIdentity identity, bool commits, Action? doubt = null)
+    internal async Task<ProducerIdentity> EndAsync(ProducerIdentity identity, bool commits, Action? onUnknownOutcome = null)
     {
         var request = new EndTxnRequest { TransactionalId = Id, ProducerId = identity.Id, ProducerEpoch = identity.Epoch, Committed = commits };
         var retryDeadline = new RetryDeadline($"{(commits ? "Committing" : "Aborting")} a transaction of {Id}", TimeSpan.MaxValue, client.Options);
         var next = identity;
-        await InsistAsync(retryDeadline, _coordinator, work: null, async (connection, timeout) =>
+        await RetryAsync(retryDeadline, _coordinator, work: null, async (connection, timeout) =>
         {
             Problem? problem = null;
             try
             {
-                using var answer = await connection
+                using var response = await connection
                     .CallAsync<EndTxnRequest, EndTxnResponse>(request, timeout, end, versionMax: identity.VersionMax(ApiKey.EndTxn)).ConfigureAwait(false);
-                var body = answer.Body;
+                var body = response.Body;
                 next = body.ProducerId < 0 ? identity : identity with { Id = body.ProducerId, Epoch = body.ProducerEpoch };
                 return problem = new Problem(body.ErrorCode);
             }
             finally
             {
                 // A retriable error is ambiguous too: a coordinator that steps down may have logged the decision for its successor.
-                if (problem is null or { MayPass: true }) doubt?.Invoke();
+                if (problem is null or { MayBeTransient: true }) onUnknownOutcome?.Invoke();
             }
         }, end).ConfigureAwait(false);
         return next;
@@ -117,29 +117,29 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
     private Task AddGroupAsync(TransactionWork work, string groupId, RetryDeadline retryDeadline, CancellationToken ct)
     {
         var request = new AddOffsetsToTxnRequest { TransactionalId = Id, ProducerId = work.Identity.Id, ProducerEpoch = work.Identity.Epoch, GroupId = groupId };
-        return InsistAsync(retryDeadline, _coordinator, work, async (connection, timeout) =>
+        return RetryAsync(retryDeadline, _coordinator, work, async (connection, timeout) =>
         {
-            using var answer = await connection.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(request, timeout, ct).ConfigureAwait(false);
-            return new Problem(answer.Body.ErrorCode);
+            using var response = await connection.CallAsync<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(request, timeout, ct).ConfigureAwait(false);
+            return new Problem(response.Body.ErrorCode);
         }, ct);
     }
 
-    private RetryDeadline Begin(string what) => new(what, client.Options.CallTimeout, client.Options);
+    private RetryDeadline NewDeadline(string operation) => new(operation, client.Options.CallTimeout, client.Options);
 
     /// <summary>Returns the error of the partition at fault. The other partitions only report OPERATION_NOT_ATTEMPTED.</summary>
-    private static Problem Worst(BrokerConnection connection, IEnumerable<(TopicPartition Partition, ErrorCode Code)> results) => results
+    private static Problem MostSevereProblem(BrokerConnection connection, IEnumerable<(TopicPartition Partition, ErrorCode Code)> results) => results
         .Where(static r => r.Code != ErrorCode.None)
         .OrderBy(static r => (r.Code == ErrorCode.OperationNotAttempted, r.Code.IsRetriable()))
         .Select(r => Problem.At(r.Partition, r.Code, connection.Address.ToString()))
         .FirstOrDefault() ?? new Problem(ErrorCode.None);
 
     /// <summary>Retries until success, a non-retriable error, the deadline, or a failure of the transaction.</summary>
-    private async Task InsistAsync(
+    private async Task RetryAsync(
         RetryDeadline retryDeadline, Coordinator coordinator, TransactionWork? work, Func<BrokerConnection, TimeSpan, Task<Problem>> attempt, CancellationToken ct)
     {
         while (true)
         {
-            if (work?.Failure is { } failure) throw failure.ForAnother();
+            if (work?.Failure is { } failure) throw failure.Copy();
             Problem problem;
             try
             {
@@ -148,18 +148,18 @@ internal sealed class TransactionCalls(RaftLogClient client, TransactionSettings
                 _lastProblem = null;
                 if (problem.Code == ErrorCode.None) return;
                 problem = problem with { Where = connection.Address.ToString() };
-                coordinator.Judge(problem.Code);
+                coordinator.InvalidateOnError(problem.Code);
             }
             catch (CallFailedException e)
             {
                 problem = e.Problem;
-                if (e.MayHaveArrived) _hasStrays = true;
-                coordinator.Forget();
+                if (e.MayHaveArrived) _hasUnconfirmedRequests = true;
+                coordinator.Invalidate();
             }
 
-            if (!problem.MayPass && !GroupOffsets.IsBetweenEpochs(problem.Code)) throw retryDeadline.Failure(problem);
+            if (!problem.MayBeTransient && !GroupOffsets.IsRebalanceError(problem.Code)) throw retryDeadline.Failure(problem);
             _lastProblem = problem;
-            await retryDeadline.PauseAsync(problem, ct).ConfigureAwait(false);
+            await retryDeadline.BackOffAsync(problem, ct).ConfigureAwait(false);
         }
     }
 }

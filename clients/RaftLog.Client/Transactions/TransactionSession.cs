@@ -18,12 +18,12 @@ internal sealed class TransactionSession : IAsyncDisposable
 
     /// <summary>Not shared: a request may wait at a broker for the previous transaction's markers, which would block other producers.</summary>
     private readonly ConnectionSet _connections;
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _shutdown = new();
     private readonly Lazy<Task> _disposal;
     private readonly Lock _gate = new();
 
     /// <summary>Held from the beginning of a transaction until it has ended. Guards the four fields below.</summary>
-    private readonly SemaphoreSlim _turn = new(1);
+    private readonly SemaphoreSlim _transactionLock = new(1);
     private ProducerIdentity _identity = ProducerIdentity.None;
     private RecordAccumulator? _records;
     private Task? _starting;
@@ -37,7 +37,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     {
         (_client, _settings) = (client, settings);
         _connections = new ConnectionSet(client.Services);
-        _calls = new TransactionCalls(client, transactions, _connections, _end.Token);
+        _calls = new TransactionCalls(client, transactions, _connections, _shutdown.Token);
         _disposal = new Lazy<Task>(DisposeOnceAsync);
     }
 
@@ -46,27 +46,27 @@ internal sealed class TransactionSession : IAsyncDisposable
     /// <summary>Begins a transaction when the last one has ended.</summary>
     internal async Task<TransactionWork> BeginAsync(CancellationToken ct)
     {
-        await TakeTurnAsync(ct).ConfigureAwait(false);
+        await AcquireLockAsync(ct).ConfigureAwait(false);
         try
         {
             Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
 
             // Reuse an InitProducerId call that is still running. Of two concurrent calls, the later would fence the earlier.
-            if (_starting is null or { IsCompleted: true }) _starting = RenewEpochAsync();
+            if (_starting is null or { IsCompleted: true }) _starting = BumpEpochAsync();
             await _starting.WaitAsync(ct).ConfigureAwait(false);
-            if (_fenced is { } fenced) throw fenced.ForAnother();
+            if (_fenced is { } fenced) throw fenced.Copy();
             lock (_gate)
             {
                 Disposal.ThrowIf(_isDisposed, typeof(Producer<,>));
                 _records ??= new RecordAccumulator(_client, _settings, _connections);
                 var work = new TransactionWork(_calls, _identity, _records);
-                _records.Enter(work);
+                _records.SetTransaction(work);
                 return _current = work;
             }
         }
         catch (Exception e)
         {
-            _turn.Release();
+            _transactionLock.Release();
             Disposal.ThrowIf(e is OperationCanceledException && !ct.IsCancellationRequested, typeof(Producer<,>));
             throw;
         }
@@ -76,8 +76,8 @@ internal sealed class TransactionSession : IAsyncDisposable
     internal async Task FlushAsync(CancellationToken ct)
     {
         if (_current is not { Outcome: TransactionOutcome.Open } work) return;
-        await work.Records.SettleAsync(ct).ConfigureAwait(false);
-        if (work.Failure is { } failure) throw failure.ForAnother();
+        await work.Records.WaitForResultsAsync(ct).ConfigureAwait(false);
+        if (work.Failure is { } failure) throw failure.Copy();
     }
 
     internal async Task CommitAsync(TransactionWork work, CancellationToken ct)
@@ -89,7 +89,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         var outcome = work.Outcome;
         if (outcome == TransactionOutcome.Committed) return;
         ct.ThrowIfCancellationRequested();
-        throw (_fenced ?? work.Failure ?? Overdue("Committing")).And(outcome == TransactionOutcome.Aborted
+        throw (_fenced ?? work.Failure ?? TimedOut("Committing")).WithDetail(outcome == TransactionOutcome.Aborted
             ? "The transaction is aborted."
             : "It is not known whether the transaction is committed.");
     }
@@ -101,11 +101,11 @@ internal sealed class TransactionSession : IAsyncDisposable
         await WaitAsync(work, _client.Options.CallTimeout, ct).ConfigureAwait(false);
         if (work.Ended.IsCompleted) return;
         ct.ThrowIfCancellationRequested();
-        throw Overdue("Aborting");
+        throw TimedOut("Aborting");
     }
 
     /// <summary>Aborts the transaction if it is open, and waits up to the dispose timeout for it to end.</summary>
-    internal Task LeaveAsync(TransactionWork work, CancellationToken ct = default)
+    internal Task AbortIfOpenAsync(TransactionWork work, CancellationToken ct = default)
     {
         End(work, commits: false);
         return WaitAsync(work, _settings.DisposeTimeout, ct);
@@ -115,25 +115,25 @@ internal sealed class TransactionSession : IAsyncDisposable
     internal async Task DrainAsync(CancellationToken ct)
     {
         if (_current is not { } work) return;
-        await LeaveAsync(work, ct).ConfigureAwait(false);
-        if (!work.Ended.IsCompleted) await _end.CancelAsync().ConfigureAwait(false);
+        await AbortIfOpenAsync(work, ct).ConfigureAwait(false);
+        if (!work.Ended.IsCompleted) await _shutdown.CancelAsync().ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => new(_disposal.Value);
 
-    private async ValueTask TakeTurnAsync(CancellationToken ct)
+    private async ValueTask AcquireLockAsync(CancellationToken ct)
     {
-        if (await _turn.WaitAsync(0, ct).ConfigureAwait(false)) return;
+        if (await _transactionLock.WaitAsync(0, ct).ConfigureAwait(false)) return;
         using var limit = new CancellationTokenSource(_client.Options.CallTimeout, Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, limit.Token);
         try
         {
-            await _turn.WaitAsync(either.Token).ConfigureAwait(false);
+            await _transactionLock.WaitAsync(linked.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
             ct.ThrowIfCancellationRequested();
-            throw Overdue("Beginning", _current?.Outcome == TransactionOutcome.Open
+            throw TimedOut("Beginning", _current?.Outcome == TransactionOutcome.Open
                 ? new Problem(ErrorCode.ConcurrentTransactions, Detail: "The previous transaction is still open.", Remedy: "A producer runs one transaction at a time: commit or dispose it first.")
                 : null);
         }
@@ -142,7 +142,7 @@ internal sealed class TransactionSession : IAsyncDisposable
     private async Task WaitAsync(TransactionWork work, TimeSpan limit, CancellationToken ct) =>
         await work.Ended.WaitAsync(limit, Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private RaftLogException Overdue(string verb, Problem? problem = null) =>
+    private RaftLogException TimedOut(string verb, Problem? problem = null) =>
         new($"{verb} a transaction of {_calls.Id}", problem ?? _calls.LastProblem ?? new Problem(ErrorCode.RequestTimedOut), _client.Options.CallTimeout);
 
     private void End(TransactionWork work, bool commits)
@@ -154,12 +154,12 @@ internal sealed class TransactionSession : IAsyncDisposable
     {
         try
         {
-            work.Decide(commits ? await TryCommitAsync(work).ConfigureAwait(false) : TransactionOutcome.Aborted);
+            work.SetOutcome(commits ? await TryCommitAsync(work).ConfigureAwait(false) : TransactionOutcome.Aborted);
             if (work.Outcome != TransactionOutcome.Committed) await RollBackAsync(work).ConfigureAwait(false);
 
             // V1 transactions share an epoch, so a delayed request could join or end the next transaction.
-            _needsEpoch |= !_identity.IsV2 && _calls.HasStrays;
-            if (!_isDisposed) await RenewEpochAsync().ConfigureAwait(false);
+            _needsEpoch |= !_identity.IsV2 && _calls.HasUnconfirmedRequests;
+            if (!_isDisposed) await BumpEpochAsync().ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -171,8 +171,8 @@ internal sealed class TransactionSession : IAsyncDisposable
         }
         finally
         {
-            work.Decide(work.Outcome);
-            _turn.Release();
+            work.SetOutcome(work.Outcome);
+            _transactionLock.Release();
             work.Finish();
         }
     }
@@ -182,11 +182,11 @@ internal sealed class TransactionSession : IAsyncDisposable
         var mayBeCommitted = false;
         try
         {
-            await work.Admissions.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
-            await work.Records.SettleAsync(_end.Token).ConfigureAwait(false);
-            await work.Requests.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
+            await work.Admissions.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
+            await work.Records.WaitForResultsAsync(_shutdown.Token).ConfigureAwait(false);
+            await work.Requests.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
             if (work.Failure is not null) return TransactionOutcome.Aborted;
-            if (work.HasSent) _identity = await _calls.EndAsync(work.Identity, commits: true, doubt: () => mayBeCommitted = true).ConfigureAwait(false);
+            if (work.HasSent) _identity = await _calls.EndAsync(work.Identity, commits: true, onUnknownOutcome: () => mayBeCommitted = true).ConfigureAwait(false);
             return TransactionOutcome.Committed;
         }
         catch (RaftLogException e)
@@ -207,21 +207,21 @@ internal sealed class TransactionSession : IAsyncDisposable
     /// <summary>Aborts at the coordinator, whose response determines whether the producer can continue.</summary>
     private async Task RollBackAsync(TransactionWork work)
     {
-        var isWhole = work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
-        if (isWhole && !work.HasSent) return;
-        if (!isWhole)
+        var isDrained = work.Admissions.IsEmpty && work.Records.IsEmpty && work.Requests.IsEmpty && work.Failure is null;
+        if (isDrained && !work.HasSent) return;
+        if (!isDrained)
         {
             work.Fail(new OperationCanceledException("The application aborted the transaction."));
             await DropRecordsAsync().ConfigureAwait(false);
 
             // A write that arrives after the abort marker would leave a hanging transaction on brokers without verification (KIP-890).
-            await work.Requests.WhenEmptyAsync(_end.Token).ConfigureAwait(false);
+            await work.Requests.WhenEmptyAsync(_shutdown.Token).ConfigureAwait(false);
         }
 
         try
         {
             _identity = await _calls.EndAsync(work.Identity, commits: false).ConfigureAwait(false);
-            _needsEpoch = !isWhole && _identity == work.Identity;
+            _needsEpoch = !isDrained && _identity == work.Identity;
         }
         catch (RaftLogException e) when (e.ErrorCode == ErrorCode.ProducerFenced)
         {
@@ -242,7 +242,7 @@ internal sealed class TransactionSession : IAsyncDisposable
         await records.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task RenewEpochAsync()
+    private async Task BumpEpochAsync()
     {
         if (!_needsEpoch || _fenced is not null) return;
         try
@@ -256,18 +256,18 @@ internal sealed class TransactionSession : IAsyncDisposable
         }
     }
 
-    private void Fence(RaftLogException refusal) =>
-        _fenced = new RaftLogException($"Writing as {_calls.Id}", new Problem(ErrorCode.ProducerFenced, refusal.Where, FencedDetail, Remedy: FencedRemedy), TimeSpan.Zero)
+    private void Fence(RaftLogException rejection) =>
+        _fenced = new RaftLogException($"Writing as {_calls.Id}", new Problem(ErrorCode.ProducerFenced, rejection.Where, FencedDetail, Remedy: FencedRemedy), TimeSpan.Zero)
         { IsFatal = true };
 
     private async Task DisposeOnceAsync()
     {
         lock (_gate) _isDisposed = true;
         await DrainAsync(CancellationToken.None).ConfigureAwait(false);
-        await _end.CancelAsync().ConfigureAwait(false);
+        await _shutdown.CancelAsync().ConfigureAwait(false);
         if (_current is { } work) await work.Ended.ConfigureAwait(false);
         await DropRecordsAsync().ConfigureAwait(false);
         _connections.Dispose();
-        _client.Forget(this);
+        _client.Unregister(this);
     }
 }

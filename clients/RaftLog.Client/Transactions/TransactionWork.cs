@@ -46,7 +46,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     internal PendingCounter Requests { get; } = new();
 
     /// <summary>The partitions added to the transaction at the coordinator. Accessed only by the sender.</summary>
-    internal HashSet<TopicPartition> Joined { get; } = [];
+    internal HashSet<TopicPartition> AddedPartitions { get; } = [];
 
     /// <summary>Completes when <see cref="Outcome"/> is final and the coordinator requests have finished. Never fails.</summary>
     internal Task Ended => _ended.Task;
@@ -64,7 +64,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     internal void ThrowUnlessOpen()
     {
         if (_outcome != TransactionOutcome.Open) throw new InvalidOperationException("This transaction has ended. Begin another one.");
-        if (Failure is { } failure) throw failure.ForAnother();
+        if (Failure is { } failure) throw failure.Copy();
     }
 
     /// <inheritdoc cref="RecordAccumulator.AddAsync"/>
@@ -78,7 +78,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
         catch (ObjectDisposedException) when (Failure is { } failure)
         {
             // The transaction was aborted while the record waited for metadata or memory.
-            throw failure.ForAnother();
+            throw failure.Copy();
         }
         catch (Exception e)
         {
@@ -99,7 +99,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     }
 
     /// <summary>Sends AddPartitionsToTxn before the first write to these partitions. Sets <see cref="Failure"/> instead of throwing.</summary>
-    internal async Task JoinAsync(IReadOnlyCollection<TopicPartition> partitions)
+    internal async Task AddPartitionsAsync(IReadOnlyCollection<TopicPartition> partitions)
     {
         BeginRequest();
         await RequestAsync(() => calls.AddPartitionsAsync(this, partitions)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -144,7 +144,7 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     }
 
     /// <summary>Sets the final outcome and notifies the consumers.</summary>
-    internal void Decide(TransactionOutcome outcome)
+    internal void SetOutcome(TransactionOutcome outcome)
     {
         lock (_gate)
         {
@@ -157,19 +157,19 @@ internal sealed class TransactionWork(TransactionCalls calls, ProducerIdentity i
     /// <summary>Completes <see cref="Ended"/>.</summary>
     internal void Finish() => _ended.SetResult();
 
-    private void Enter(PendingCounter tally)
+    private void Enter(PendingCounter counter)
     {
         lock (_gate)
         {
             ThrowUnlessOpen();
-            tally.Add();
+            counter.Add();
         }
     }
 
     private Task CommitOffsetsAsync(GroupOffsets group, IReadOnlyList<(OwnedPartition Partition, long Offset)> offsets, CancellationToken ct)
     {
         // A commit usually follows, so flush the records in parallel.
-        _ = records.SettleAsync(CancellationToken.None);
+        _ = records.WaitForResultsAsync(CancellationToken.None);
         _hasSent = true;
         return calls.CommitOffsetsAsync(this, group, offsets, ct);
     }

@@ -39,8 +39,8 @@ internal sealed class MemoryPeers
         {
             _cuts[(new NodeId(node), new NodeId(other))] = true;
             _cuts[(new NodeId(other), new NodeId(node))] = true;
-            if (_ports.TryGetValue(new NodeId(node), out var a)) a.Broke(new NodeId(other));
-            if (_ports.TryGetValue(new NodeId(other), out var b)) b.Broke(new NodeId(node));
+            if (_ports.TryGetValue(new NodeId(node), out var a)) a.NotifyUnreachable(new NodeId(other));
+            if (_ports.TryGetValue(new NodeId(other), out var b)) b.NotifyUnreachable(new NodeId(node));
         }
     }
 
@@ -52,19 +52,19 @@ internal sealed class MemoryPeers
         if (_cuts.ContainsKey((from.Self.Node, to)) || (isCall && _cuts.ContainsKey((to, from.Self.Node)))) return null;
         if (!from.Knows(to)) return null;
         var isSameCluster = from.Self.ClusterId == port.Self.ClusterId;
-        var isCallOfStranger = isCall && (from.Self.ClusterId is null || port.Self.ClusterId is null);
-        return (isSameCluster && (isCall || from.Self.ClusterId is not null)) || isCallOfStranger ? port : null;
+        var isBootstrapCall = isCall && (from.Self.ClusterId is null || port.Self.ClusterId is null);
+        return (isSameCluster && (isCall || from.Self.ClusterId is not null)) || isBootstrapCall ? port : null;
     }
 
     private void Closed(Port port)
     {
         ((ICollection<KeyValuePair<NodeId, Port>>)_ports).Remove(new(port.Self.Node, port));
-        foreach (var other in _ports.Values) other.Broke(port.Self.Node);
+        foreach (var other in _ports.Values) other.NotifyUnreachable(port.Self.Node);
     }
 
     private sealed class Port(MemoryPeers network, PeerIdentity self) : IPeerNetwork
     {
-        private readonly ConcurrentDictionary<NodeId, Channel<Action>> _lanes = [];
+        private readonly ConcurrentDictionary<NodeId, Channel<Action>> _queues = [];
         private readonly CancellationTokenSource _closed = new();
         private IPeerReceiver? _receiver;
         private IPeerCallHandler? _calls;
@@ -80,16 +80,16 @@ internal sealed class MemoryPeers
 
         public bool Knows(NodeId node) => _peers.ContainsKey(node);
 
-        public void Broke(NodeId peer)
+        public void NotifyUnreachable(NodeId peer)
         {
-            if (IsUp) Lane(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer));
+            if (IsUp) QueueOf(peer).Writer.TryWrite(() => _receiver?.PeerUnreachable(peer));
         }
 
         public void Start(IPeerReceiver receiver, IPeerCallHandler calls) => (_receiver, _calls) = (receiver, calls);
 
         public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers) => _peers = peers;
 
-        public void EnterCluster(string clusterId) => Self = Self with { ClusterId = clusterId };
+        public void BindToCluster(string clusterId) => Self = Self with { ClusterId = clusterId };
 
         public Task OnConnectedAsync(ConnectionContext connection) => throw new InvalidOperationException("The in-memory peer network does not accept connections.");
 
@@ -115,10 +115,10 @@ internal sealed class MemoryPeers
             if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.HeartbeatReceived(Self.Node, Self.Incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
-            var said = tie;
-            if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.SleepReceived(Self.Node, Self.Incarnation, step, said));
+            var copy = tie;
+            if (network.Reach(this, to, isCall: false) is { } port) Enqueue(port, () => port._receiver!.QuiesceReceived(Self.Node, Self.Incarnation, step, copy));
         }
 
         public async Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
@@ -129,8 +129,8 @@ internal sealed class MemoryPeers
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, port._closed.Token, _closed.Token);
             try
             {
-                var answer = await port._calls!.HandleAsync(Self, kind, request, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
-                return network.Reach(this, to, isCall: true) is null ? throw new PeerCallException("connection reset") : answer;
+                var response = await port._calls!.HandleAsync(Self, kind, request, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+                return network.Reach(this, to, isCall: true) is null ? throw new PeerCallException("connection reset") : response;
             }
             catch (Exception e) when (e is not PeerCallException && !cancellationToken.IsCancellationRequested)
             {
@@ -142,7 +142,7 @@ internal sealed class MemoryPeers
         {
             if (_closed.IsCancellationRequested) return ValueTask.CompletedTask;
             _closed.Cancel();
-            foreach (var lane in _lanes.Values) lane.Writer.TryComplete();
+            foreach (var queue in _queues.Values) queue.Writer.TryComplete();
             network.Closed(this);
             return ValueTask.CompletedTask;
         }
@@ -172,16 +172,16 @@ internal sealed class MemoryPeers
             message.Chunk?.Release();
         }
 
-        private bool Enqueue(Port to, Action delivery) => Lane(to.Self.Node).Writer.TryWrite(delivery);
+        private bool Enqueue(Port to, Action delivery) => QueueOf(to.Self.Node).Writer.TryWrite(delivery);
 
-        private Channel<Action> Lane(NodeId to) => _lanes.GetOrAdd(to, static node =>
+        private Channel<Action> QueueOf(NodeId to) => _queues.GetOrAdd(to, static node =>
         {
-            var lane = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
+            var queue = Channel.CreateUnbounded<Action>(new UnboundedChannelOptions { SingleReader = true });
             _ = Task.Run(async () =>
             {
-                await foreach (var delivery in lane.Reader.ReadAllAsync().ConfigureAwait(false)) delivery();
+                await foreach (var delivery in queue.Reader.ReadAllAsync().ConfigureAwait(false)) delivery();
             });
-            return lane;
+            return queue;
         });
     }
 }

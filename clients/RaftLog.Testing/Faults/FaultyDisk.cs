@@ -56,19 +56,19 @@ internal sealed class FaultyDisk(IDisk disk, DiskFaults faults) : IDisk
 
         public void Write(ReadOnlySpan<byte> bytes, long position)
         {
-            RequireRoom(position + bytes.Length);
+            ThrowIfFull(position + bytes.Length);
             file.Write(bytes, position);
         }
 
         public void Write(IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position)
         {
-            RequireRoom(position + pieces.Sum(static p => (long)p.Length));
+            ThrowIfFull(position + pieces.Sum(static p => (long)p.Length));
             file.Write(pieces, position);
         }
 
         public void SetLength(long length)
         {
-            RequireRoom(length);
+            ThrowIfFull(length);
             file.SetLength(length);
         }
 
@@ -80,7 +80,7 @@ internal sealed class FaultyDisk(IDisk disk, DiskFaults faults) : IDisk
 
         public void Dispose() => file.Dispose();
 
-        private void RequireRoom(long length)
+        private void ThrowIfFull(long length)
         {
             if (faults.IsFull && length > file.Length) throw new DiskException(DiskFailure.Full, path, "the test has filled the disk");
         }

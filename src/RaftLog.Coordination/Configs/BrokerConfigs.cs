@@ -174,14 +174,14 @@ public static class BrokerConfigs
     private const int ConnectionsMin = 10;
 
     /// <summary>The configs that transaction coordinators use.</summary>
-    public static IReadOnlyList<string> OfTransactions { get; } =
+    public static IReadOnlyList<string> TransactionConfigNames { get; } =
     [
         TransactionMaxTimeoutMs, TransactionalIdExpirationMs, TransactionalIdExpiryCheckMs,
         TransactionStateLogNumPartitions, TransactionStateLogReplicationFactor, TransactionStateLogSegmentBytes,
     ];
 
     /// <summary>The configs that group coordinators use.</summary>
-    public static IReadOnlyList<string> OfGroups { get; } =
+    public static IReadOnlyList<string> GroupConfigNames { get; } =
     [
         GroupInitialRebalanceDelayMs, GroupMaxSessionTimeoutMs, GroupMaxSize, GroupMinSessionTimeoutMs, OffsetMetadataMaxBytes,
         OffsetsRetentionCheckIntervalMs, OffsetsRetentionMinutes, OffsetsTopicNumPartitions, OffsetsTopicReplicationFactor, OffsetsTopicSegmentBytes,

@@ -52,7 +52,7 @@ public static class ClusterFeatures
     public const int FormatLevelMax = TransactionsLevel;
 
     /// <summary>The first format level that supports unclean recovery of a partition from one surviving replica (ADR 0013).</summary>
-    public const int SurvivorsLevel = 2;
+    public const int UncleanElectionLevel = 2;
 
     /// <summary>The first format level that supports witnesses (ADR 0012).</summary>
     public const int WitnessLevel = 2;
@@ -61,7 +61,7 @@ public static class ClusterFeatures
     public const int UsersLevel = 3;
 
     /// <summary>The first format level that stores ACLs and quotas in the metadata.</summary>
-    public const int AccessLevel = 4;
+    public const int AclsLevel = 4;
 
     /// <summary>The first format level with transactional batches and markers in logs, and transaction state in snapshots.</summary>
     public const int TransactionsLevel = 5;

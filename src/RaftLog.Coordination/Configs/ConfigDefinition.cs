@@ -54,7 +54,7 @@ public sealed class ConfigDefinition
         {
             ConfigType.Boolean => bool.TryParse(trimmed, out _)
                 ? CheckRule(trimmed)
-                : Wrong(value, "Expected value to be either true or false"),
+                : InvalidValueMessage(value, "Expected value to be either true or false"),
             ConfigType.Int => CheckInteger(value, int.MinValue, int.MaxValue, "INT"),
             ConfigType.Short => CheckInteger(value, short.MinValue, short.MaxValue, "SHORT"),
             ConfigType.Long => CheckInteger(value, long.MinValue, long.MaxValue, "LONG"),
@@ -62,13 +62,13 @@ public sealed class ConfigDefinition
             ConfigType.List => CheckList(trimmed),
             _ => Allowed.IsEmpty || Allowed.Contains(trimmed, StringComparer.Ordinal)
                 ? CheckRule(trimmed)
-                : Wrong(trimmed, OneOf()),
+                : InvalidValueMessage(trimmed, OneOf()),
         };
     }
 
     /// <summary>As <see cref="Check"/>, for a value that is to be set at run time.</summary>
     internal string? CheckDynamic(string value) =>
-        Check(value) ?? (IsBelowDynamicMinimum(value) ? Wrong(value.Trim(), $"Value must be at least {DynamicMinimum}") : null);
+        Check(value) ?? (IsBelowDynamicMinimum(value) ? InvalidValueMessage(value.Trim(), $"Value must be at least {DynamicMinimum}") : null);
 
     /// <summary>True if the value is below <c>DynamicMinimum</c>. An earlier release may have accepted and stored such a value.</summary>
     internal bool IsBelowDynamicMinimum(string value) =>
@@ -88,11 +88,11 @@ public sealed class ConfigDefinition
         if (!long.TryParse(trimmed, Style, CultureInfo.InvariantCulture, out var number)
             || number < typeMinimum || number > typeMaximum)
         {
-            return Wrong(value, $"Not a number of type {typeName}");
+            return InvalidValueMessage(value, $"Not a number of type {typeName}");
         }
 
-        if (number < Minimum) return Wrong(trimmed, $"Value must be at least {Minimum}");
-        if (number > Maximum) return Wrong(trimmed, $"Value must be no more than {Maximum}");
+        if (number < Minimum) return InvalidValueMessage(trimmed, $"Value must be at least {Minimum}");
+        if (number > Maximum) return InvalidValueMessage(trimmed, $"Value must be no more than {Maximum}");
         return CheckRule(trimmed);
     }
 
@@ -101,12 +101,12 @@ public sealed class ConfigDefinition
         var trimmed = value.Trim();
         if (!double.TryParse(trimmed, NumberStyles.Float, CultureInfo.InvariantCulture, out var number) || double.IsNaN(number))
         {
-            return Wrong(value, "Not a number of type DOUBLE");
+            return InvalidValueMessage(value, "Not a number of type DOUBLE");
         }
 
         var shown = number.ToString("0.0################", CultureInfo.InvariantCulture);
-        if (number < Minimum) return Wrong(shown, $"Value must be at least {Minimum}");
-        if (number > Maximum) return Wrong(shown, $"Value must be no more than {Maximum}");
+        if (number < Minimum) return InvalidValueMessage(shown, $"Value must be at least {Minimum}");
+        if (number > Maximum) return InvalidValueMessage(shown, $"Value must be no more than {Maximum}");
         return CheckRule(trimmed);
     }
 
@@ -115,7 +115,7 @@ public sealed class ConfigDefinition
         foreach (var element in Elements(trimmed))
         {
             if (element.Length == 0) return $"Configuration '{Name}' values must not be empty.";
-            if (!Allowed.IsEmpty && !Allowed.Contains(element, StringComparer.Ordinal)) return Wrong(element, OneOf());
+            if (!Allowed.IsEmpty && !Allowed.Contains(element, StringComparer.Ordinal)) return InvalidValueMessage(element, OneOf());
         }
 
         return CheckRule(trimmed);
@@ -124,10 +124,10 @@ public sealed class ConfigDefinition
     private string? CheckRule(string trimmed)
     {
         var wrong = Rule?.Invoke(trimmed);
-        return wrong is null ? null : Wrong(Type == ConfigType.List ? $"[{string.Join(", ", Elements(trimmed))}]" : trimmed, wrong);
+        return wrong is null ? null : InvalidValueMessage(Type == ConfigType.List ? $"[{string.Join(", ", Elements(trimmed))}]" : trimmed, wrong);
     }
 
     private string OneOf() => $"String must be one of: {string.Join(", ", Allowed)}";
 
-    private string Wrong(string value, string why) => $"Invalid value {value} for configuration {Name}: {why}";
+    private string InvalidValueMessage(string value, string reason) => $"Invalid value {value} for configuration {Name}: {reason}";
 }

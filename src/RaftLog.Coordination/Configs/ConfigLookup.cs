@@ -29,12 +29,12 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
     public NodeId Broker => broker;
 
     /// <summary>Broker-specific defaults that replace the built-in defaults, by config name.</summary>
-    public IReadOnlyDictionary<string, string> OwnDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
+    public IReadOnlyDictionary<string, string> BrokerDefaults { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>The typed configs of a topic. Resolved once per topic image and set of broker configs.</summary>
     public TopicSettings TopicSettings(MetadataImage image, TopicImage topic)
     {
-        if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsOf(image)) return cached.Settings;
+        if (_topicSettings.TryGetValue(topic, out var cached) && cached.IsValidFor(image)) return cached.Settings;
         var settings = Configs.TopicSettings.Resolve(name => TopicConfig(image, topic, TopicConfigs.Registry.Find(name)!).Value!, topic.IsInternal);
         _topicSettings.AddOrUpdate(topic, new CachedTopicSettings(settings, image.BrokerConfigs, image.DefaultBrokerConfigs));
         return settings;
@@ -101,7 +101,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         return candidates.ToImmutable();
     }
 
-    private string? DefaultOf(ConfigDefinition definition) => OwnDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
+    private string? DefaultOf(ConfigDefinition definition) => BrokerDefaults.GetValueOrDefault(definition.Name) ?? definition.Default;
 
     private static string Scale(string value, long multiplier)
     {
@@ -144,7 +144,7 @@ public sealed class ConfigLookup(NodeId broker, StaticConfigs statics)
         ImmutableSortedDictionary<int, ImmutableSortedDictionary<string, string>> BrokerConfigs,
         ImmutableSortedDictionary<string, string> DefaultBrokerConfigs)
     {
-        public bool IsOf(MetadataImage image) =>
+        public bool IsValidFor(MetadataImage image) =>
             ReferenceEquals(BrokerConfigs, image.BrokerConfigs) && ReferenceEquals(DefaultBrokerConfigs, image.DefaultBrokerConfigs);
     }
 }

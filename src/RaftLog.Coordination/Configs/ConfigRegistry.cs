@@ -37,7 +37,7 @@ public sealed class ConfigRegistry
     /// </summary>
     public string? Suggest(string unknownName)
     {
-        if (_nameByBrokerSynonym.TryGetValue(unknownName, out var meant)) return meant;
+        if (_nameByBrokerSynonym.TryGetValue(unknownName, out var suggestion)) return suggestion;
         return Spelling.Closest(unknownName, Definitions.Select(static definition => definition.Name));
     }
 

@@ -65,6 +65,6 @@ public sealed class StaticConfigs
     {
         var known = TopicConfigs.Registry.Definitions.Where(static definition => !definition.Synonyms.IsEmpty)
             .Concat(BrokerConfigs.Registry.Definitions).Select(static definition => definition.Name);
-        return Spelling.Closest(name, known) is { } meant ? $". Did you mean {meant}?" : "";
+        return Spelling.Closest(name, known) is { } suggestion ? $". Did you mean {suggestion}?" : "";
     }
 }

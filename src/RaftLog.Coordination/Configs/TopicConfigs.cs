@@ -94,7 +94,7 @@ public static class TopicConfigs
     private const string StoredOnly = " Stored and reported; RaftLog does not act on it.";
 
     /// <summary>All topic configs.</summary>
-    public static ConfigRegistry Registry { get; } = new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. Inert()]);
+    public static ConfigRegistry Registry { get; } = new([.. Retention(), .. Segments(), .. Messages(), .. Compaction(), .. Replication(), .. CompatibilityOnly()]);
 
     private static ConfigDefinition[] Retention() =>
     [
@@ -195,7 +195,7 @@ public static class TopicConfigs
             .With(static value => ThrottledReplicas(value, "follower.replication.throttled.replicas")),
     ];
 
-    private static ConfigDefinition[] Inert() =>
+    private static ConfigDefinition[] CompatibilityOnly() =>
     [
         Boolean("preallocate", false, "Whether Kafka reserves a segment's size on disk when it creates it." + StoredOnly)
             .From("log.preallocate"),

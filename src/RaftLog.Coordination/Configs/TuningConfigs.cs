@@ -12,9 +12,9 @@ internal static class TuningConfigs
 {
     private const string StoredOnly = "Tunes Kafka internals. Stored and reported; RaftLog does not act on it.";
 
-    private static readonly string[] RefusedPrefixes = ["listener.name.", "sasl.", "ssl."];
+    private static readonly string[] RejectedPrefixes = ["listener.name.", "sasl.", "ssl."];
 
-    private static readonly FrozenSet<string> Refused = new[]
+    private static readonly FrozenSet<string> Rejected = new[]
     {
         "config.providers", "cordoned.log.dirs", "max.connection.creation.rate", "max.connections.per.ip.overrides", "metric.reporters", "principal.builder.class",
     }.ToFrozenSet(StringComparer.Ordinal);
@@ -24,8 +24,8 @@ internal static class TuningConfigs
         Threads().Concat(Cleaner()).Concat(Coordinators()).Concat(TieredStorage()).Select(static definition => definition.Dynamic());
 
     /// <summary>True for a dynamic Kafka config that RaftLog rejects.</summary>
-    internal static bool IsRefused(string name) =>
-        Refused.Contains(name) || Array.Exists(RefusedPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+    internal static bool IsRejected(string name) =>
+        Rejected.Contains(name) || Array.Exists(RejectedPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
     private static ConfigDefinition[] Threads() =>
     [

@@ -43,8 +43,8 @@ public static class EmbeddedConsumerProtocol
     /// <summary>Serializes an assignment in the version of the member's subscription.</summary>
     internal static byte[] WriteAssignment(ConsumerProtocolAssignment assignment, ReadOnlyMemory<byte> metadata)
     {
-        var asked = metadata.Length < sizeof(short) ? (short)0 : BinaryPrimitives.ReadInt16BigEndian(metadata.Span);
-        var version = Math.Clamp(asked, ConsumerProtocolAssignment.Versions.Lowest, ConsumerProtocolAssignment.Versions.Highest);
+        var requested = metadata.Length < sizeof(short) ? (short)0 : BinaryPrimitives.ReadInt16BigEndian(metadata.Span);
+        var version = Math.Clamp(requested, ConsumerProtocolAssignment.Versions.Lowest, ConsumerProtocolAssignment.Versions.Highest);
         var output = new ArrayBufferWriter<byte>(sizeof(short) + assignment.ComputeSize(version));
         var writer = new KafkaWriter(output);
         writer.WriteInt16(version);

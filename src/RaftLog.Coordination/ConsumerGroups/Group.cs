@@ -28,7 +28,7 @@ public abstract class Group(string id)
     public abstract int MembersCount { get; }
 
     /// <summary>True if the group has no members and no pending members.</summary>
-    internal abstract bool IsDeserted { get; }
+    internal abstract bool IsEmpty { get; }
 
     /// <summary>True while the group has members and is not stable.</summary>
     internal abstract bool IsRebalancing { get; }
@@ -49,14 +49,14 @@ public abstract class Group(string id)
     internal abstract bool IsSubscribedTo(string topic);
 
     /// <summary>The start of an offset's retention period, in Unix ms; null while the group's offsets cannot expire.</summary>
-    internal abstract long? ExpiresFrom(CommittedOffset committed);
+    internal abstract long? RetentionStartMs(CommittedOffset committed);
 
     /// <summary>Appends the tombstones that delete the group, but not its offsets.</summary>
-    internal abstract void AppendEnd(GroupDecision decision);
+    internal abstract void AppendTombstones(GroupDecision decision);
 
     /// <summary>The records that recreate the group, without its offsets.</summary>
     internal abstract IEnumerable<GroupRecord> Stored();
 
     /// <summary>Removes and returns all pending requests.</summary>
-    internal abstract IEnumerable<IRequestHandle> TakeWaiting();
+    internal abstract IEnumerable<IRequestHandle> DrainPendingRequests();
 }

@@ -11,7 +11,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
     private const string Dead = "Dead";
 
     internal void DecideDescribe(in GroupCaller caller, string groupId) =>
-        context.Decision.Answer(caller.Ticket, context.FindClassic(groupId) is { } group ? Describe(group) : NotThere(groupId));
+        context.Decision.Respond(caller.Handle, context.FindClassic(groupId) is { } group ? Describe(group) : NotFound(groupId));
 
     internal void DecideList(in GroupCaller caller)
     {
@@ -25,7 +25,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
                 GroupType = group.Type.ProtocolName(),
             }),
         ];
-        context.Decision.Answer(caller.Ticket, rows);
+        context.Decision.Respond(caller.Handle, rows);
     }
 
     internal void DecideDelete(in GroupCaller caller, string groupId)
@@ -33,13 +33,13 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         var error = context.TryFind(groupId, out var group) ? group.CheckDelete() : ErrorCode.GroupIdNotFound;
         if (error == ErrorCode.None)
         {
-            var forgotten = offsets.ForgetAll(groupId);
-            if (forgotten > 0) context.Observer.OffsetsRemoved(groupId, forgotten);
-            group!.AppendEnd(context.Decision); // non-null on success
+            var deletedOffsets = offsets.DeleteAllOffsets(groupId);
+            if (deletedOffsets > 0) context.Observer.OffsetsRemoved(groupId, deletedOffsets);
+            group!.AppendTombstones(context.Decision); // non-null on success
             if (group is ClassicGroup classic) rebalances.StopTimers(classic);
         }
 
-        context.Decision.Answer(caller.Ticket, new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = error });
+        context.Decision.Respond(caller.Handle, new DeleteGroupsResponse.DeletableGroupResult { GroupId = groupId, ErrorCode = error });
     }
 
     internal void DecideSample(in GroupCaller caller, Func<string, bool> isWanted, bool withOffsets)
@@ -50,8 +50,8 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
             if (isWanted(id)) samples.Add(new GroupSample(id, group.Type, group.StateName, group.MembersCount, withOffsets ? offsets.Sample(id) : []));
         }
 
-        context.Decision.NeedNotWait();
-        context.Decision.Answer(caller.Ticket, samples);
+        context.Decision.SkipCommitWait();
+        context.Decision.Respond(caller.Handle, samples);
     }
 
     private static DescribeGroupsResponse.DescribedGroup Describe(ClassicGroup group)
@@ -79,7 +79,7 @@ internal sealed class GroupAdministration(GroupContext context, OffsetRules offs
         };
     }
 
-    private DescribeGroupsResponse.DescribedGroup NotThere(string groupId) => new()
+    private DescribeGroupsResponse.DescribedGroup NotFound(string groupId) => new()
     {
         GroupId = groupId,
         GroupState = Dead,

@@ -1,8 +1,8 @@
 namespace RaftLog.Coordination.ConsumerGroups;
 
 /// <summary>The context of a client's request to the coordinator.</summary>
-/// <param name="Ticket">The handle that receives the response.</param>
+/// <param name="Handle">The handle that receives the response.</param>
 /// <param name="Version">The request's API version.</param>
 /// <param name="ClientId">The client id.</param>
 /// <param name="ClientHost">The client's address, in Kafka's format: <c>/10.0.0.7</c>.</param>
-public readonly record struct GroupCaller(IRequestHandle Ticket, short Version, string ClientId, string ClientHost);
+public readonly record struct GroupCaller(IRequestHandle Handle, short Version, string ClientId, string ClientHost);

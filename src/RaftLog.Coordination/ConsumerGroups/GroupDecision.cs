@@ -10,33 +10,33 @@ namespace RaftLog.Coordination.ConsumerGroups;
 public sealed class GroupDecision
 {
     private readonly List<GroupRecord> _records = [];
-    private readonly List<CoordinatorResponse> _answers = [];
+    private readonly List<CoordinatorResponse> _responses = [];
 
     /// <summary>The records to append and replay.</summary>
     public IReadOnlyList<GroupRecord> Records => _records;
 
     /// <summary>The responses and their recipients.</summary>
-    public IReadOnlyList<CoordinatorResponse> Answers => _answers;
+    public IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
     /// <summary>
     /// True if the responses reveal no state that a failover could roll back, as with heartbeats. They need not wait for earlier records to commit.
     /// </summary>
-    public bool AnswersAtOnce { get; private set; }
+    public bool RespondsImmediately { get; private set; }
 
     internal GroupDecision Begin()
     {
         _records.Clear();
-        _answers.Clear();
-        AnswersAtOnce = false;
+        _responses.Clear();
+        RespondsImmediately = false;
         return this;
     }
 
     internal void Append(GroupRecord record) => _records.Add(record);
 
     /// <summary>Discards this decision's records for a group that is changing type. Tombstones are kept.</summary>
-    internal void Retract(string groupId) => _records.RemoveAll(record => record.GroupId == groupId && !record.IsEnd);
+    internal void DiscardRecords(string groupId) => _records.RemoveAll(record => record.GroupId == groupId && !record.IsTombstone);
 
-    internal void Answer(IRequestHandle ticket, object response) => _answers.Add(new CoordinatorResponse(ticket, response));
+    internal void Respond(IRequestHandle handle, object response) => _responses.Add(new CoordinatorResponse(handle, response));
 
-    internal void NeedNotWait() => AnswersAtOnce = true;
+    internal void SkipCommitWait() => RespondsImmediately = true;
 }

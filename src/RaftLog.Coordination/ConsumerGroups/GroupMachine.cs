@@ -20,7 +20,7 @@ namespace RaftLog.Coordination.ConsumerGroups;
 /// </para>
 /// <para>
 /// Lifecycle: replay the whole partition, call <see cref="BeginLeading"/>, then make decisions. Append and replay each decision's records
-/// before the next decision. When leadership ends, call <see cref="TakeWaiting"/> and discard the instance.
+/// before the next decision. When leadership ends, call <see cref="DrainPendingRequests"/> and discard the instance.
 /// </para>
 /// </remarks>
 public sealed class GroupMachine
@@ -95,14 +95,14 @@ public sealed class GroupMachine
         {
             case OffsetRecord offset:
                 _context.Offsets.Replay(offset);
-                if (offset.Committed is not null) ExistAtLeast(offset.GroupId);
+                if (offset.Committed is not null) EnsureGroupExists(offset.GroupId);
                 break;
             case ClassicGroupRecord { Stored: { } stored } group:
                 ClassicOf(group.GroupId).Replay(stored);
                 break;
             case ClassicGroupRecord group:
                 // Ignore the tombstone if the group has been upgraded to a consumer group.
-                if (_context.FindClassic(group.GroupId) is not null) Forget(group.GroupId);
+                if (_context.FindClassic(group.GroupId) is not null) RemoveGroup(group.GroupId);
                 break;
             case ConsumerGroupRecord or ConsumerMemberRecord or TargetEpochRecord or TargetAssignmentRecord or CurrentAssignmentRecord
                 or ResolvedPatternRecord:
@@ -119,7 +119,7 @@ public sealed class GroupMachine
         // Transactions commit offsets and nothing else.
         if (record is not OffsetRecord offset) return;
         _context.Offsets.ReplayInTransaction(offset, producerId);
-        ExistAtLeast(offset.GroupId);
+        EnsureGroupExists(offset.GroupId);
     }
 
     /// <summary>Replays the marker that ends a producer's transaction.</summary>
@@ -131,7 +131,7 @@ public sealed class GroupMachine
         foreach (var group in _context.Groups.Values.OfType<ClassicGroup>())
         {
             group.Restore();
-            foreach (var member in group.Members) _rebalances.Touch(group, member, now);
+            foreach (var member in group.Members) _rebalances.RestartSessionTimer(group, member, now);
             if (group.Members.Count > Settings.MembersMax) _rebalances.Prepare(group, GroupRebalanceReason.OverCapacity, now);
         }
 
@@ -297,7 +297,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Removes and returns all pending requests when leadership is lost. The caller must complete them.</summary>
-    public IReadOnlyList<IRequestHandle> TakeWaiting() => [.. _context.Groups.Values.SelectMany(static group => group.TakeWaiting())];
+    public IReadOnlyList<IRequestHandle> DrainPendingRequests() => [.. _context.Groups.Values.SelectMany(static group => group.DrainPendingRequests())];
 
     /// <summary>The records that recreate the durable state, without open transactions. Tests use them to compare states.</summary>
     internal IEnumerable<GroupRecord> StoredRecords() => _context.Groups.Values.SelectMany(group => group.Stored()
@@ -340,7 +340,7 @@ public sealed class GroupMachine
     }
 
     /// <summary>Creates an empty classic group if none exists, so that every offset belongs to a group.</summary>
-    private void ExistAtLeast(string groupId)
+    private void EnsureGroupExists(string groupId)
     {
         if (!_context.Groups.ContainsKey(groupId)) _context.Groups.Add(groupId, new ClassicGroup(groupId));
     }
@@ -358,18 +358,18 @@ public sealed class GroupMachine
         if (_context.FindConsumer(record.GroupId) is not { } group)
         {
             // A tombstone without a consumer group: the group was downgraded, or compaction removed its earlier records.
-            if (record.IsEnd) return;
+            if (record.IsTombstone) return;
             group = new ConsumerGroup(record.GroupId);
             _context.Groups[group.Id] = group;
         }
 
         group.Replay(record);
-        if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0) Forget(group.Id);
+        if (record is ConsumerGroupRecord { Stored: null } && group.MembersCount == 0) RemoveGroup(group.Id);
     }
 
-    private void Forget(string groupId)
+    private void RemoveGroup(string groupId)
     {
         _context.Groups.Remove(groupId);
-        if (_context.Offsets.Has(groupId)) ExistAtLeast(groupId);
+        if (_context.Offsets.Has(groupId)) EnsureGroupExists(groupId);
     }
 }

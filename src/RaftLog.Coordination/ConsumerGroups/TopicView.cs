@@ -26,8 +26,8 @@ public sealed class TopicView
     public TopicView Next(MetadataImage image)
     {
         ArgumentNullException.ThrowIfNull(image);
-        var areSame = ReferenceEquals(image.TopicsByName, _image.TopicsByName) || SaysTheSame(image.TopicsByName, _image.TopicsByName);
-        return areSame && ReferenceEquals(image.AccessRules, _image.AccessRules) ? this : new TopicView(image);
+        var areSame = ReferenceEquals(image.TopicsByName, _image.TopicsByName) || AreEquivalent(image.TopicsByName, _image.TopicsByName);
+        return areSame && ReferenceEquals(image.Acls, _image.Acls) ? this : new TopicView(image);
     }
 
     /// <summary>Finds a topic by name.</summary>
@@ -36,7 +36,7 @@ public sealed class TopicView
     /// <summary>Finds a topic by id.</summary>
     internal bool TryGet(Guid id, [NotNullWhen(true)] out TopicImage? topic) => _image.TryGetTopic(id, out topic);
 
-    private static bool SaysTheSame(ImmutableSortedDictionary<string, TopicImage> a, ImmutableSortedDictionary<string, TopicImage> b)
+    private static bool AreEquivalent(ImmutableSortedDictionary<string, TopicImage> a, ImmutableSortedDictionary<string, TopicImage> b)
     {
         if (a.Count != b.Count) return false;
         using var others = b.Values.GetEnumerator();

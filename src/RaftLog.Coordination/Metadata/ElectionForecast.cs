@@ -9,7 +9,7 @@ public static class ElectionForecast
     /// <summary>True when one of the replicas can win an ordinary election.</summary>
     /// <param name="logs">The replicas and witnesses that respond. A voter that is not among them does not vote.</param>
     /// <param name="reported">The partition's state in the metadata, which gives the election floor.</param>
-    public static bool Elects(IReadOnlyCollection<ReplicaLog> logs, ReportedState reported) =>
+    public static bool CanElectLeader(IReadOnlyCollection<ReplicaLog> logs, ReportedState reported) =>
         logs.Any(candidate => CanWin(candidate, logs, FloorOf(reported)));
 
     /// <summary>See <see cref="RestoredState.ElectionFloor"/>.</summary>
@@ -42,7 +42,7 @@ public static class ElectionForecast
 
     private static LogPosition EndOf(ReplicaLog log) => new(log.LastTerm, log.LastIndex);
 
-    private static bool Votes(ReplicaLog log) => !log.IsDamaged && !log.IsClosed;
+    private static bool Votes(ReplicaLog log) => !log.IsCorrupt && !log.IsClosed;
 
     private static Member MemberOf(ReplicaIdentity replica) => new(replica.Node, replica.NodeUuid);
 }

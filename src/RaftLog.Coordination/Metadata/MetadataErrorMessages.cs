@@ -11,8 +11,8 @@ internal static class MetadataErrorMessages
 
     public const string DuplicateTopicName = "Duplicate topic name.";
 
-    public static string TooManyPartitions(long asked) =>
-        $"Excessively large number of partitions per request. Requested {asked}; the maximum is {MetadataMachine.PartitionsPerRequestMax}.";
+    public static string TooManyPartitions(long requested) =>
+        $"Excessively large number of partitions per request. Requested {requested}; the maximum is {MetadataMachine.PartitionsPerRequestMax}.";
 
     /// <summary>A warning in a successful response. Kafka has no equivalent; its clients display or ignore the text.</summary>
     public static string NoWitness(int replicas) =>

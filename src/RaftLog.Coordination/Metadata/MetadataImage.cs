@@ -77,7 +77,7 @@ public sealed record MetadataImage
         ImmutableSortedDictionary.Create<string, UserImage>(StringComparer.Ordinal);
 
     /// <summary>The ACLs, sorted by <see cref="StandardAcl.Order"/>. Remains the same instance until an ACL changes.</summary>
-    public ImmutableSortedSet<StandardAcl> AccessRules { get; internal init; } = ImmutableSortedSet.Create(StandardAcl.Order);
+    public ImmutableSortedSet<StandardAcl> Acls { get; internal init; } = ImmutableSortedSet.Create(StandardAcl.Order);
 
     /// <summary>The client quotas by entity, then by name (<see cref="QuotaKeys"/>).</summary>
     public ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>> Quotas { get; internal init; } =
@@ -87,7 +87,7 @@ public sealed record MetadataImage
     public long NextProducerId { get; internal init; }
 
     /// <summary>The topics whose names contain a dot or an underscore, by the name with dots replaced.</summary>
-    internal ImmutableDictionary<string, ImmutableSortedSet<string>> NamesByUnifiedName { get; init; } =
+    internal ImmutableDictionary<string, ImmutableSortedSet<string>> NamesByNormalizedName { get; init; } =
         ImmutableDictionary.Create<string, ImmutableSortedSet<string>>(StringComparer.Ordinal);
 
     /// <summary>Finds a topic by name.</summary>
@@ -121,7 +121,7 @@ public sealed record MetadataImage
     /// True if the replica's broker is registered, unfenced and still has the same data directory. With a new directory, the broker has lost the
     /// replica.
     /// </summary>
-    public bool IsInUse(ReplicaIdentity replica) =>
+    public bool IsReplicaLive(ReplicaIdentity replica) =>
         TryGetBroker(replica.Node, out var broker) && !broker.IsFenced
         && replica.NodeUuid == (replica.IsWitness ? WitnessId.Of(broker.NodeUuid) : broker.NodeUuid);
 
@@ -130,7 +130,7 @@ public sealed record MetadataImage
     /// exactly that name do not count.
     /// </summary>
     public string? FindCollision(string name) =>
-        NamesByUnifiedName.TryGetValue(TopicNames.Unify(name), out var names) ? names.FirstOrDefault(other => other != name) : null;
+        NamesByNormalizedName.TryGetValue(TopicNames.Normalize(name), out var names) ? names.FirstOrDefault(other => other != name) : null;
 
     /// <summary>A config set dynamically for one broker, or null.</summary>
     public string? FindBrokerConfig(NodeId broker, string name) =>

@@ -74,17 +74,17 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// </summary>
     public Decision<MetadataResult> DecideSetMetadataVoters(ImmutableSortedSet<int> voters) => new MetadataVoting(Image, lookup).Set(voters);
 
-    /// <summary>Adds the seed brokers that <see cref="FindSeats"/> returns, if any, to the metadata voters, as if they were added manually.</summary>
-    public Decision<MetadataResult> DecideSeatSeeds(ImmutableSortedSet<int> seeds)
+    /// <summary>Adds the seed brokers that <see cref="FindAutoJoinVoters"/> returns, if any, to the metadata voters, as if they were added manually.</summary>
+    public Decision<MetadataResult> DecideAutoJoinVoters(ImmutableSortedSet<int> seeds)
     {
-        var seats = FindSeats(Image, seeds);
-        return seats.IsEmpty ? new([], MetadataResult.Done) : DecideSetMetadataVoters(Image.MetadataVoters.Union(seats));
+        var joining = FindAutoJoinVoters(Image, seeds);
+        return joining.IsEmpty ? new([], MetadataResult.Done) : DecideSetMetadataVoters(Image.MetadataVoters.Union(joining));
     }
 
     /// <summary>Returns the seed brokers that should become metadata voters: those that are unfenced and were not removed by an operator.</summary>
     /// <param name="image">The metadata.</param>
     /// <param name="seeds">The broker ids in <c>cluster.seeds</c>.</param>
-    public static ImmutableSortedSet<int> FindSeats(MetadataImage image, ImmutableSortedSet<int> seeds) => MetadataVoting.FindSeats(image, seeds);
+    public static ImmutableSortedSet<int> FindAutoJoinVoters(MetadataImage image, ImmutableSortedSet<int> seeds) => MetadataVoting.FindAutoJoinVoters(image, seeds);
 
     /// <summary>
     /// Registers a broker or updates its registration. A different data directory is rejected if the broker id is live
@@ -107,8 +107,8 @@ public sealed class MetadataMachine(ConfigLookup lookup)
     /// CreateTopics. Returns one result per distinct name, in request order. Error codes and messages are Kafka's, plus a suggestion for an unknown
     /// config.
     /// </summary>
-    public Decision<ImmutableArray<CreateTopicResult>> DecideCreateTopics(ImmutableArray<NewTopic> topics, bool validateOnly, TopicMutationCheck? veto = null) =>
-        new TopicCreation(Image, lookup, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto).Decide(topics, validateOnly);
+    public Decision<ImmutableArray<CreateTopicResult>> DecideCreateTopics(ImmutableArray<NewTopic> topics, bool validateOnly, TopicMutationCheck? mutationCheck = null) =>
+        new TopicCreation(Image, lookup, new ReplicaLimit(Image, ReplicasPerBrokerMax), mutationCheck).Decide(topics, validateOnly);
 
     /// <summary>
     /// Auto-creates topics from a Metadata request, with default settings. Returns UNKNOWN_TOPIC_OR_PARTITION if <c>auto.create.topics.enable</c> is
@@ -127,13 +127,13 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         AutoCreation.DecideInternal(Image, lookup, name, id, seedBrokers);
 
     /// <summary>DeleteTopics. Returns one result per distinct entry, in request order. Internal topics cannot be deleted.</summary>
-    public Decision<ImmutableArray<DeleteTopicResult>> DecideDeleteTopics(ImmutableArray<TopicToDelete> topics, TopicMutationCheck? veto = null) =>
-        TopicDeletion.Decide(Image, topics, lookup.BrokerSettings(Image), veto);
+    public Decision<ImmutableArray<DeleteTopicResult>> DecideDeleteTopics(ImmutableArray<TopicToDelete> topics, TopicMutationCheck? mutationCheck = null) =>
+        TopicDeletion.Decide(Image, topics, lookup.BrokerSettings(Image), mutationCheck);
 
     /// <summary>CreatePartitions. One result per distinct topic, in the order of the request.</summary>
     public Decision<ImmutableArray<CreatePartitionsResult>> DecideCreatePartitions(
-        ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, TopicMutationCheck? veto = null) =>
-        PartitionAddition.Decide(Image, topics, validateOnly, new ReplicaLimit(Image, ReplicasPerBrokerMax), veto);
+        ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, TopicMutationCheck? mutationCheck = null) =>
+        PartitionAddition.Decide(Image, topics, validateOnly, new ReplicaLimit(Image, ReplicasPerBrokerMax), mutationCheck);
 
     /// <summary>
     /// Applies a report from <paramref name="reporter"/> on partitions that it leads. Stale or unchanged rows are ignored. A reassignment completes
@@ -192,10 +192,10 @@ public sealed class MetadataMachine(ConfigLookup lookup)
         ScramAlterations.Decide(Image, alterations);
 
     /// <summary>CreateAcls. Returns one result per ACL, in request order. An ACL that already exists succeeds without a record.</summary>
-    public Decision<ImmutableArray<AclCreateResult>> DecideCreateRules(ImmutableArray<StandardAcl> rules) => AclChanges.Create(Image, rules);
+    public Decision<ImmutableArray<AclCreateResult>> DecideCreateAcls(ImmutableArray<StandardAcl> acls) => AclChanges.Create(Image, acls);
 
     /// <summary>DeleteAcls. One result per filter, in the order of the request.</summary>
-    public Decision<ImmutableArray<AclDeleteResult>> DecideDeleteRules(ImmutableArray<StandardAclFilter> filters) => AclChanges.Delete(Image, filters);
+    public Decision<ImmutableArray<AclDeleteResult>> DecideDeleteAcls(ImmutableArray<StandardAclFilter> filters) => AclChanges.Delete(Image, filters);
 
     /// <summary>AlterClientQuotas. One result per distinct entity, in the order of the request.</summary>
     public Decision<ImmutableArray<QuotaAlterationResult>> DecideAlterQuotas(ImmutableArray<QuotaAlteration> alterations, bool validateOnly) =>

@@ -89,7 +89,7 @@ internal static class MetadataReplay
             IsInternal = record.IsInternal,
             Partitions = [.. record.Partitions.Select(static (voters, index) => new PartitionImage(index, voters))],
         };
-        return Put(image, topic) with { NamesByUnifiedName = WithName(image.NamesByUnifiedName, record.Name) };
+        return Put(image, topic) with { NamesByNormalizedName = WithName(image.NamesByNormalizedName, record.Name) };
     }
 
     private static MetadataImage Add(MetadataImage image, AddPartitionsRecord record)
@@ -108,7 +108,7 @@ internal static class MetadataReplay
         {
             TopicsByName = image.TopicsByName.Remove(record.Name),
             TopicsById = image.TopicsById.Remove(record.TopicId),
-            NamesByUnifiedName = WithoutName(image.NamesByUnifiedName, record.Name),
+            NamesByNormalizedName = WithoutName(image.NamesByNormalizedName, record.Name),
         };
         return Retain(without, new DeletedTopicImage
         {
@@ -184,14 +184,14 @@ internal static class MetadataReplay
 
     private static MetadataImage Add(MetadataImage image, AddAclRecord record)
     {
-        Invariant.Check(!image.AccessRules.Contains(record.Rule));
-        return image with { AccessRules = image.AccessRules.Add(record.Rule) };
+        Invariant.Check(!image.Acls.Contains(record.Acl));
+        return image with { Acls = image.Acls.Add(record.Acl) };
     }
 
     private static MetadataImage Delete(MetadataImage image, DeleteAclRecord record)
     {
-        Invariant.Check(image.AccessRules.Contains(record.Rule));
-        return image with { AccessRules = image.AccessRules.Remove(record.Rule) };
+        Invariant.Check(image.Acls.Contains(record.Acl));
+        return image with { Acls = image.Acls.Remove(record.Acl) };
     }
 
     private static MetadataImage SetQuotas(MetadataImage image, SetQuotasRecord record)
@@ -232,19 +232,19 @@ internal static class MetadataReplay
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> WithName(
         ImmutableDictionary<string, ImmutableSortedSet<string>> names, string name)
     {
-        var unified = TopicNames.Unify(name);
+        var normalized = TopicNames.Normalize(name);
         // Only names with a dot or an underscore can collide, so only those are indexed.
-        if (!unified.Contains('_')) return names;
-        var others = names.GetValueOrDefault(unified, ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
-        return names.SetItem(unified, others.Add(name));
+        if (!normalized.Contains('_')) return names;
+        var others = names.GetValueOrDefault(normalized, ImmutableSortedSet.Create<string>(StringComparer.Ordinal));
+        return names.SetItem(normalized, others.Add(name));
     }
 
     private static ImmutableDictionary<string, ImmutableSortedSet<string>> WithoutName(
         ImmutableDictionary<string, ImmutableSortedSet<string>> names, string name)
     {
-        var unified = TopicNames.Unify(name);
-        if (!names.TryGetValue(unified, out var others)) return names;
+        var normalized = TopicNames.Normalize(name);
+        if (!names.TryGetValue(normalized, out var others)) return names;
         var left = others.Remove(name);
-        return left.IsEmpty ? names.Remove(unified) : names.SetItem(unified, left);
+        return left.IsEmpty ? names.Remove(normalized) : names.SetItem(normalized, left);
     }
 }

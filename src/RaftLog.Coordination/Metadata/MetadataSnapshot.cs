@@ -25,7 +25,7 @@ internal static class MetadataSnapshot
             records.AddRange(user.Credentials.Select(row => new SetScramCredentialRecord(user.Name, row.Mechanism, row.Credential)));
         }
 
-        records.AddRange(image.AccessRules.Select(static rule => new AddAclRecord(rule)));
+        records.AddRange(image.Acls.Select(static rule => new AddAclRecord(rule)));
         foreach (var (entity, quotas) in image.Quotas)
         {
             records.Add(new SetQuotasRecord(entity, [.. quotas.Select(static quota => new QuotaChange(quota.Key, quota.Value))]));
@@ -60,7 +60,7 @@ internal static class MetadataSnapshot
             records.Add(new ClearTargetsRecord([.. moved.Select(p => new EndedReassignment(topic.GroupOf(p.Index), IsReached: true))]));
         }
 
-        var moving = topic.Partitions.Where(static p => p.IsMoving).ToList();
+        var moving = topic.Partitions.Where(static p => p.HasTarget).ToList();
         if (moving.Count > 0)
         {
             records.Add(new SetTargetsRecord([.. moving.Select(p => new PartitionTarget(topic.GroupOf(p.Index), p.Target))]));

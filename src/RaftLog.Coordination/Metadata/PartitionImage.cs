@@ -27,7 +27,7 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     public ImmutableArray<ReplicaIdentity> Target { get; init; } = [];
 
     /// <summary>The state that the leader last reported; a leaderless state before the first report.</summary>
-    public ReportedState State { get; init; } = ReportedState.BeforeFirst(InitialVoters);
+    public ReportedState State { get; init; } = ReportedState.Initial(InitialVoters);
 
     /// <summary>The replica chosen by the last unclean election; null if there has been none.</summary>
     public PartitionSurvivor? Survivor { get; init; }
@@ -42,10 +42,10 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     public Term LeaderEpoch => State.LeaderEpoch;
 
     /// <summary>True while a reassignment, including a witness change or a rollback, is in progress.</summary>
-    public bool IsMoving => !Target.IsEmpty;
+    public bool HasTarget => !Target.IsEmpty;
 
     /// <summary>True while data replicas are being reassigned. Clients see only these reassignments, not witness changes.</summary>
-    public bool IsReassigning => IsMoving && !(Target.Copies().SequenceEqual(Assignment.Copies()) && HasCopiesOf(Assignment));
+    public bool IsReassigning => HasTarget && !(Target.Copies().SequenceEqual(Assignment.Copies()) && HasCopiesOf(Assignment));
 
     /// <summary>
     /// True if the number of voters is even because no broker was available for a witness. Losing half of them takes the partition offline.
@@ -63,7 +63,7 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     {
         get
         {
-            if (!IsMoving && State.Learners.IsEmpty && Holds(Assignment, State.Voters)) return Nodes(Assignment);
+            if (!HasTarget && State.Learners.IsEmpty && ContainsAll(Assignment, State.Voters)) return Nodes(Assignment);
             return [.. Nodes(Target).Concat(Nodes(Assignment)).Concat(Nodes(State.Voters)).Concat(Nodes(State.Learners)).Distinct()];
         }
     }
@@ -72,11 +72,11 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     public ImmutableArray<NodeId> Adding => [.. Nodes(Target).Except(Nodes(Assignment))];
 
     /// <summary>The brokers that the current reassignment removes; empty if there is none.</summary>
-    public ImmutableArray<NodeId> Removing => IsMoving ? [.. Replicas.Except(Nodes(Target))] : [];
+    public ImmutableArray<NodeId> Removing => HasTarget ? [.. Replicas.Except(Nodes(Target))] : [];
 
     /// <summary>True when the group's reported configuration is exactly <paramref name="replicas"/>, all of them voters.</summary>
-    public bool Consists(ImmutableArray<ReplicaIdentity> replicas) =>
-        State.Learners.IsEmpty && State.Voters.Length == replicas.Length && Holds(replicas, State.Voters);
+    public bool HasExactVoters(ImmutableArray<ReplicaIdentity> replicas) =>
+        State.Learners.IsEmpty && State.Voters.Length == replicas.Length && ContainsAll(replicas, State.Voters);
 
     /// <summary>
     /// True if the replica is in the assignment, the target, or the last reported committed configuration. A replica may be deleted only if this is
@@ -92,10 +92,10 @@ public sealed record PartitionImage(int Index, ImmutableArray<ReplicaIdentity> I
     private bool HasCopiesOf(ImmutableArray<ReplicaIdentity> replicas)
     {
         var copies = State.Voters.Copies();
-        return State.Learners.CopyCount() == 0 && copies.Length == replicas.CopyCount() && Holds(replicas, copies);
+        return State.Learners.CopyCount() == 0 && copies.Length == replicas.CopyCount() && ContainsAll(replicas, copies);
     }
 
-    private static bool Holds(ImmutableArray<ReplicaIdentity> all, ImmutableArray<ReplicaIdentity> some)
+    private static bool ContainsAll(ImmutableArray<ReplicaIdentity> all, ImmutableArray<ReplicaIdentity> some)
     {
         foreach (var replica in some)
         {

@@ -26,7 +26,7 @@ internal static class PartitionReplay
     public static MetadataImage Apply(MetadataImage image, ClearTargetsRecord record) =>
         Change(image, record.Rows, static row => row.Group, static (partition, row) =>
         {
-            Invariant.Check(partition.IsMoving);
+            Invariant.Check(partition.HasTarget);
             return row.IsReached ? partition with { Assignment = partition.Target, Target = [] } : partition with { Target = [] };
         });
 

@@ -12,7 +12,7 @@ public sealed record ReplicaLog(RaftGroupId Group, ReplicaIdentity Replica)
     public bool IsLeader { get; init; }
 
     /// <summary>True if the replica's files cannot be read or written. Its log positions are then meaningless.</summary>
-    public bool IsDamaged { get; init; }
+    public bool IsCorrupt { get; init; }
 
     /// <summary>
     /// True if the replica is closed until the survivor of an earlier unclean election becomes leader. A closed replica does not vote.
@@ -49,8 +49,8 @@ public sealed record ReplicaLog(RaftGroupId Group, ReplicaIdentity Replica)
 
 /// <summary>The replica states collected from live brokers for an unclean election.</summary>
 /// <param name="Logs">The replicas, in any order.</param>
-/// <param name="Silent">The live brokers that did not respond.</param>
-public sealed record ReplicaSurvey(ImmutableArray<ReplicaLog> Logs, ImmutableSortedSet<int> Silent)
+/// <param name="Unresponsive">The live brokers that did not respond.</param>
+public sealed record ReplicaSurvey(ImmutableArray<ReplicaLog> Logs, ImmutableSortedSet<int> Unresponsive)
 {
     /// <summary>An empty survey.</summary>
     public static ReplicaSurvey None { get; } = new([], []);

@@ -31,7 +31,7 @@ public sealed record ReportedState
     public bool IsReported => !Leader.IsNone;
 
     /// <summary>The state before the first report: no leader, and the initial voters.</summary>
-    internal static ReportedState BeforeFirst(ImmutableArray<ReplicaIdentity> voters) => new()
+    internal static ReportedState Initial(ImmutableArray<ReplicaIdentity> voters) => new()
     {
         Leader = NodeId.None,
         LeaderEpoch = Term.None,

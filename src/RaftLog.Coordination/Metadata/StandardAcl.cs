@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata;
 
 /// <summary>An ACL binding: allows or denies a principal an operation on matching resources. Immutable.</summary>
-/// <param name="Principal">The principal, such as <c>User:billing</c>; <see cref="Everybody"/> for all.</param>
+/// <param name="Principal">The principal, such as <c>User:billing</c>; <see cref="WildcardPrincipal"/> for all.</param>
 /// <param name="Resource">The resource type.</param>
 /// <param name="Pattern">The pattern type of <paramref name="Name"/>: <see cref="AclPattern.Literal"/> or <see cref="AclPattern.Prefixed"/>.</param>
 /// <param name="Name">The resource name or prefix; <see cref="AnyName"/> for all.</param>
@@ -14,7 +14,7 @@ public sealed record StandardAcl(
     string Principal, AclResource Resource, AclPattern Pattern, string Name, string Host, AclOperation Operation, AclPermission Permission)
 {
     /// <summary>The wildcard principal.</summary>
-    public const string Everybody = "User:*";
+    public const string WildcardPrincipal = "User:*";
 
     /// <summary>The wildcard resource name, for literal patterns.</summary>
     public const string AnyName = "*";

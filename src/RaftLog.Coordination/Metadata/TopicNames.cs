@@ -46,7 +46,7 @@ public static class TopicNames
         id != Guid.Empty && id != RaftGroupId.ClusterMetadata.TopicId && id.ToKafkaString()[0] != '-';
 
     /// <summary>Normalizes a name for collision checks. Names that differ only by <c>.</c> and <c>_</c> collide in metric names.</summary>
-    internal static string Unify(string name) => name.Replace('.', '_');
+    internal static string Normalize(string name) => name.Replace('.', '_');
 
     private static bool IsLegal(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';
 }

@@ -16,5 +16,5 @@ public readonly record struct ProducerIdentity(long Id, short Epoch)
     public bool IsExhausted => Epoch >= EpochMax;
 
     /// <summary>Returns the same id with the epoch bumped.</summary>
-    internal ProducerIdentity Raised() => new(Id, checked((short)(Epoch + 1)));
+    internal ProducerIdentity WithBumpedEpoch() => new(Id, checked((short)(Epoch + 1)));
 }

@@ -40,7 +40,7 @@ public sealed record StoredTransaction
     /// <summary>
     /// True if ending the last transaction bumped the epoch above that of its batches, either under protocol v2 (KIP-890) or to fence the producer.
     /// </summary>
-    public bool RaisedEpoch { get; init; }
+    public bool BumpedEpoch { get; init; }
 
     /// <summary>True from the commit or abort decision until all markers are written.</summary>
     public bool IsCompleting => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;

@@ -5,7 +5,7 @@ namespace RaftLog.Coordination.Transactions;
 public sealed class TransactionDecision
 {
     private readonly List<TransactionRecord> _records = [];
-    private readonly List<CoordinatorResponse> _answers = [];
+    private readonly List<CoordinatorResponse> _responses = [];
     private readonly List<MarkerWriteRequest> _markers = [];
 
     /// <summary>
@@ -16,7 +16,7 @@ public sealed class TransactionDecision
     /// <summary>
     /// A <see cref="TransactionResponse"/> for the current request, unless it must wait, and for each waiting request that has now completed.
     /// </summary>
-    public IReadOnlyList<CoordinatorResponse> Answers => _answers;
+    public IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
     /// <summary>The markers to write. Report each with <see cref="TransactionMachine.DecideMarkersWritten"/> when it is done.</summary>
     public IReadOnlyList<MarkerWriteRequest> Markers => _markers;
@@ -24,13 +24,13 @@ public sealed class TransactionDecision
     internal void Begin()
     {
         _records.Clear();
-        _answers.Clear();
+        _responses.Clear();
         _markers.Clear();
     }
 
     internal void Append(in TransactionRecord record) => _records.Add(record);
 
-    internal void Answer(IRequestHandle ticket, TransactionResponse answer) => _answers.Add(new CoordinatorResponse(ticket, answer));
+    internal void Respond(IRequestHandle handle, TransactionResponse response) => _responses.Add(new CoordinatorResponse(handle, response));
 
-    internal void Order(MarkerWriteRequest order) => _markers.Add(order);
+    internal void RequestMarkers(MarkerWriteRequest request) => _markers.Add(request);
 }

@@ -20,7 +20,7 @@ public sealed class TransactionFilter(ListTransactionsRequest request)
     /// <summary>
     /// True if the transaction passes the filters. As in Kafka, the duration is measured from the latest start, even if that transaction has ended.
     /// </summary>
-    public bool Passes(StoredTransaction stored, long nowMs)
+    public bool Matches(StoredTransaction stored, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(stored);
         return (_states.Count == 0 || _states.Contains(stored.Status.ToString()))

@@ -18,20 +18,20 @@ public sealed class TransactionMachine
     public const int WaitMsMax = 2000;
 
     /// <summary>
-    /// The maximum number of ids expired per decision. Expiry resumes after <see cref="ExpiryPauseMs"/>, so that it does not starve producers.
+    /// The maximum number of ids expired per decision. Expiry resumes after <see cref="ExpiryDelayMs"/>, so that it does not starve producers.
     /// </summary>
     private const int ExpiriesMax = 1000;
 
-    private const int ExpiryPauseMs = 100;
+    private const int ExpiryDelayMs = 100;
 
-    private static readonly TransactionTimer ExpiryAlarm = new(TransactionTimerKind.Expiry, "");
+    private static readonly TransactionTimer ExpiryTimer = new(TransactionTimerKind.Expiry, "");
 
     private readonly Dictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly Dictionary<string, StoredTransaction> _open = new(StringComparer.Ordinal);
     private readonly TransactionDecision _decision = new();
 
     // Timers are rescheduled, never cancelled, so the heap holds one element per producer instead of one per transaction.
-    private readonly Timers<TransactionTimer> _alarms = new();
+    private readonly Timers<TransactionTimer> _timers = new();
     private Term _coordinatorEpoch;
 
     private enum TransactionTimerKind
@@ -54,7 +54,7 @@ public sealed class TransactionMachine
     public IReadOnlyCollection<StoredTransaction> Open => _open.Values;
 
     /// <summary>When to call <see cref="DecideNextTimer"/>, in ms of uptime.</summary>
-    public long? NextTimerMs => _alarms.NextMs;
+    public long? NextTimerMs => _timers.NextMs;
 
     /// <summary>The state of an id; null when it is unknown.</summary>
     public StoredTransaction? Find(string transactionalId) => _entries.GetValueOrDefault(transactionalId)?.Stored;
@@ -78,10 +78,10 @@ public sealed class TransactionMachine
     {
         _decision.Begin();
         _coordinatorEpoch = coordinatorEpoch;
-        _alarms.Set(ExpiryAlarm, now.UptimeMs + Settings.ExpiryCheckMs);
+        _timers.Set(ExpiryTimer, now.UptimeMs + Settings.ExpiryCheckMs);
         foreach (var (id, stored) in _open)
         {
-            if (stored.IsCompleting) OrderMarkers(id, TransactionEndCause.Inherited);
+            if (stored.IsCompleting) RequestMarkerWrites(id, TransactionEndCause.Inherited);
             else SetTimeout(id, stored, now);
         }
 
@@ -89,11 +89,11 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Handles a request. If the previous transaction must complete first, the response comes in a later decision.</summary>
-    public TransactionDecision Decide(IRequestHandle ticket, TransactionRequest request, in DecisionTime now)
+    public TransactionDecision Decide(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
         ArgumentNullException.ThrowIfNull(request);
         _decision.Begin();
-        Serve(ticket, request, now);
+        Process(handle, request, now);
         return _decision;
     }
 
@@ -105,7 +105,7 @@ public sealed class TransactionMachine
         var entry = _entries[order.TransactionalId];
         Invariant.Check(entry.Stored == order.Transaction);
         Write(order.TransactionalId, TransactionRules.Complete(entry.Stored), now);
-        foreach (var (ticket, request) in entry.TakeWaiting()) Serve(ticket, request, now);
+        foreach (var (handle, request) in entry.DrainPendingRequests()) Process(handle, request, now);
         return _decision;
     }
 
@@ -113,19 +113,19 @@ public sealed class TransactionMachine
     public TransactionDecision DecideNextTimer(in DecisionTime now)
     {
         _decision.Begin();
-        if (!_alarms.TryTakeDue(now.UptimeMs, out var due)) return _decision;
+        if (!_timers.TryTakeDue(now.UptimeMs, out var due)) return _decision;
         var (kind, id) = due;
         switch (kind)
         {
             case TransactionTimerKind.Timeout when Find(id) is { Status: TransactionStatus.Ongoing } ongoing:
                 Write(id, TransactionRules.Fence(ongoing), now);
-                OrderMarkers(id, TransactionEndCause.TimedOut);
+                RequestMarkerWrites(id, TransactionEndCause.TimedOut);
                 break;
             case TransactionTimerKind.Wait when _entries.TryGetValue(id, out var entry):
-                foreach (var (ticket, _) in entry.TakeWaiting()) _decision.Answer(ticket, TransactionResponse.Refused(ErrorCode.ConcurrentTransactions));
+                foreach (var (handle, _) in entry.DrainPendingRequests()) _decision.Respond(handle, TransactionResponse.Rejected(ErrorCode.ConcurrentTransactions));
                 break;
             case TransactionTimerKind.Expiry:
-                ForgetUnused(now);
+                ExpireUnusedIds(now);
                 break;
         }
 
@@ -133,9 +133,9 @@ public sealed class TransactionMachine
     }
 
     /// <summary>Removes and returns all waiting requests when leadership ends.</summary>
-    public IReadOnlyList<IRequestHandle> TakeWaiting() => [.. _entries.Values.SelectMany(static entry => entry.TakeWaiting(), static (_, waiting) => waiting.Ticket)];
+    public IReadOnlyList<IRequestHandle> DrainPendingRequests() => [.. _entries.Values.SelectMany(static entry => entry.DrainPendingRequests(), static (_, waiting) => waiting.Ticket)];
 
-    private void Serve(IRequestHandle ticket, TransactionRequest request, in DecisionTime now)
+    private void Process(IRequestHandle handle, TransactionRequest request, in DecisionTime now)
     {
         var id = request.TransactionalId;
         var before = Find(id);
@@ -146,16 +146,16 @@ public sealed class TransactionMachine
             if (next.Status == TransactionStatus.Ongoing && before?.Status != TransactionStatus.Ongoing) SetTimeout(id, next, now);
         }
 
-        if (step.Cause is { } cause) OrderMarkers(id, cause);
-        if (step.Answer is { } answer) _decision.Answer(ticket, answer);
-        else if (_entries[id].Hold(ticket, request)) _alarms.Set(new TransactionTimer(TransactionTimerKind.Wait, id), now.UptimeMs + WaitMsMax);
+        if (step.Cause is { } cause) RequestMarkerWrites(id, cause);
+        if (step.Response is { } response) _decision.Respond(handle, response);
+        else if (_entries[id].EnqueuePending(handle, request)) _timers.Set(new TransactionTimer(TransactionTimerKind.Wait, id), now.UptimeMs + WaitMsMax);
     }
 
     private TransactionStep StepOf(StoredTransaction? stored, TransactionRequest request, long nowMs) => request switch
     {
-        _ when !TransactionRecordCodec.IsUsableId(request.TransactionalId) => TransactionStep.Refuse(ErrorCode.InvalidRequest),
+        _ when !TransactionRecordCodec.IsUsableId(request.TransactionalId) => TransactionStep.Reject(ErrorCode.InvalidRequest),
         InitProducer init => TransactionRules.Init(stored, init, Settings),
-        _ when stored is null => TransactionStep.Refuse(ErrorCode.InvalidProducerIdMapping),
+        _ when stored is null => TransactionStep.Reject(ErrorCode.InvalidProducerIdMapping),
         JoinTransaction join => TransactionRules.Join(stored, join, nowMs),
         EndTransaction { IsProtocolV2: true } end => TransactionRules.EndByProtocolV2(stored, end, nowMs),
         EndTransaction end => TransactionRules.EndByProtocolV1(stored, end),
@@ -171,22 +171,22 @@ public sealed class TransactionMachine
 
     /// <summary>The start time may come from another broker's clock, so the remaining time is clamped to at most one full timeout.</summary>
     private void SetTimeout(string id, StoredTransaction ongoing, in DecisionTime now) =>
-        _alarms.Set(new TransactionTimer(TransactionTimerKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
+        _timers.Set(new TransactionTimer(TransactionTimerKind.Timeout, id), now.UptimeMs + ongoing.TimeoutMs - Math.Clamp(now.UnixMs - ongoing.StartedMs, 0, ongoing.TimeoutMs));
 
-    private void OrderMarkers(string id, TransactionEndCause cause)
+    private void RequestMarkerWrites(string id, TransactionEndCause cause)
     {
         var stored = _entries[id].Stored;
         var type = stored.IsCommitted ? ControlRecordType.Commit : ControlRecordType.Abort;
         var marker = new TransactionMarker(type, stored.Producer.Id, stored.Producer.Epoch, _coordinatorEpoch.Value, stored.UpdatedMs);
-        _decision.Order(new MarkerWriteRequest(id, stored, marker, cause));
+        _decision.RequestMarkers(new MarkerWriteRequest(id, stored, marker, cause));
     }
 
-    private void ForgetUnused(in DecisionTime now)
+    private void ExpireUnusedIds(in DecisionTime now)
     {
         var horizonMs = now.IsDateTrusted ? now.UnixMs - Settings.IdExpirationMs : long.MinValue;
         var unused = All.Where(row => !row.Stored.IsOpen && row.Stored.UpdatedMs <= horizonMs).Take(ExpiriesMax).ToList();
         foreach (var (id, _) in unused) Write(id, null, now);
-        _alarms.Set(ExpiryAlarm, now.UptimeMs + (unused.Count == ExpiriesMax ? ExpiryPauseMs : Settings.ExpiryCheckMs));
+        _timers.Set(ExpiryTimer, now.UptimeMs + (unused.Count == ExpiriesMax ? ExpiryDelayMs : Settings.ExpiryCheckMs));
     }
 
     private readonly record struct TransactionTimer(TransactionTimerKind Kind, string TransactionalId);
@@ -198,13 +198,13 @@ public sealed class TransactionMachine
         internal StoredTransaction Stored { get; set; } = stored;
 
         /// <returns>True if this is the first waiting request.</returns>
-        internal bool Hold(IRequestHandle ticket, TransactionRequest request)
+        internal bool EnqueuePending(IRequestHandle handle, TransactionRequest request)
         {
-            (_waiting ??= []).Add((ticket, request));
+            (_waiting ??= []).Add((handle, request));
             return _waiting.Count == 1;
         }
 
-        internal List<(IRequestHandle Ticket, TransactionRequest Request)> TakeWaiting()
+        internal List<(IRequestHandle Ticket, TransactionRequest Request)> DrainPendingRequests()
         {
             (var waiting, _waiting) = (_waiting, null);
             return waiting ?? [];

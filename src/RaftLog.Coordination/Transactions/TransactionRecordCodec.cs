@@ -54,7 +54,7 @@ public static class TransactionRecordCodec
             TransactionPartitions = stored.Status == TransactionStatus.Empty ? null : topics,
             TransactionStartTimestampMs = stored.StartedMs,
             TransactionLastUpdateTimestampMs = stored.UpdatedMs,
-            ClientTransactionVersion = stored.RaisedEpoch ? ProtocolV2 : default,
+            ClientTransactionVersion = stored.BumpedEpoch ? ProtocolV2 : default,
         };
     }
 
@@ -74,7 +74,7 @@ public static class TransactionRecordCodec
             Partitions = StoredTransaction.NoPartitions.Union(partitions ?? []),
             StartedMs = wire.TransactionStartTimestampMs,
             UpdatedMs = wire.TransactionLastUpdateTimestampMs,
-            RaisedEpoch = wire.ClientTransactionVersion >= ProtocolV2,
+            BumpedEpoch = wire.ClientTransactionVersion >= ProtocolV2,
         };
     }
 }

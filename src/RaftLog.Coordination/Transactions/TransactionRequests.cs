@@ -29,5 +29,5 @@ public sealed record EndTransaction(string TransactionalId, ProducerIdentity Pro
 public sealed record TransactionResponse(ErrorCode Error, ProducerIdentity Producer)
 {
     /// <summary>Creates an error response.</summary>
-    public static TransactionResponse Refused(ErrorCode error) => new(error, ProducerIdentity.None);
+    public static TransactionResponse Rejected(ErrorCode error) => new(error, ProducerIdentity.None);
 }

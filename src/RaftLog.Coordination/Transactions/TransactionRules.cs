@@ -7,37 +7,37 @@ namespace RaftLog.Coordination.Transactions;
 internal static class TransactionRules
 {
     /// <summary>Every client retries on this error, and the broker may have a spare producer id by then.</summary>
-    private static TransactionStep NoSpareId => Refuse(ErrorCode.CoordinatorLoadInProgress);
+    private static TransactionStep NoSpareId => Reject(ErrorCode.CoordinatorLoadInProgress);
 
     internal static TransactionStep Init(StoredTransaction? stored, InitProducer request, TransactionSettings settings)
     {
-        if (request.TimeoutMs <= 0 || request.TimeoutMs > settings.TimeoutMsMax) return Refuse(ErrorCode.InvalidTransactionTimeout);
+        if (request.TimeoutMs <= 0 || request.TimeoutMs > settings.TimeoutMsMax) return Reject(ErrorCode.InvalidTransactionTimeout);
         if (stored is null) return Begin(SpareOf(request), ProducerIdentity.NoId);
 
         var isSuccessor = request.Producer == ProducerIdentity.None;
         var isBehind = stored.WasOwnedBy(request.Producer);
-        if (!isSuccessor && !isBehind && !stored.IsOwnedBy(request.Producer)) return Refuse(ErrorCode.ProducerFenced);
+        if (!isSuccessor && !isBehind && !stored.IsOwnedBy(request.Producer)) return Reject(ErrorCode.ProducerFenced);
         if (stored.IsCompleting) return Wait;
-        if (stored.Status != TransactionStatus.Ongoing) return Begin(isBehind ? Usable(stored.Producer, request) : After(stored.Producer, request), request.Producer.Id);
+        if (stored.Status != TransactionStatus.Ongoing) return Begin(isBehind ? Usable(stored.Producer, request) : NextIdentity(stored.Producer, request), request.Producer.Id);
 
         var aborting = Fence(stored) with { PreviousProducerId = request.Producer.Id };
         return Wait with { Next = aborting, Cause = isSuccessor ? TransactionEndCause.Fenced : TransactionEndCause.Aborted };
 
         TransactionStep Begin(ProducerIdentity? producer, long previousId) => producer is { } given
-            ? Become(new StoredTransaction { Producer = given, PreviousProducerId = previousId, TimeoutMs = request.TimeoutMs })
+            ? TransitionTo(new StoredTransaction { Producer = given, PreviousProducerId = previousId, TimeoutMs = request.TimeoutMs })
             : NoSpareId;
     }
 
     internal static TransactionStep Join(StoredTransaction stored, JoinTransaction request, long nowMs)
     {
-        if (!stored.IsOwnedBy(request.Producer)) return RefuseStranger(stored, request.Producer);
+        if (!stored.IsOwnedBy(request.Producer)) return RejectNonOwner(stored, request.Producer);
         var isOngoing = stored.Status == TransactionStatus.Ongoing;
-        if (isOngoing && stored.Partitions.IsSupersetOf(request.Partitions)) return Keep(stored);
+        if (isOngoing && stored.Partitions.IsSupersetOf(request.Partitions)) return Unchanged(stored);
 
         // A batch that arrives after its transaction has ended must not wait for the next transaction.
-        if (!request.Adds) return Refuse(ErrorCode.TransactionAbortable);
+        if (!request.Adds) return Reject(ErrorCode.TransactionAbortable);
         if (stored.IsCompleting) return Wait;
-        return Become(stored with
+        return TransitionTo(stored with
         {
             Status = TransactionStatus.Ongoing,
             Partitions = stored.Partitions.Union(request.Partitions),
@@ -49,36 +49,36 @@ internal static class TransactionRules
     /// <summary>Protocol v1 keeps the epoch, so an EndTxn in any state other than Ongoing is either a retry or invalid (KP-47).</summary>
     internal static TransactionStep EndByProtocolV1(StoredTransaction stored, EndTransaction request)
     {
-        if (!stored.IsOwnedBy(request.Producer)) return RefuseStranger(stored, request.Producer);
+        if (!stored.IsOwnedBy(request.Producer)) return RejectNonOwner(stored, request.Producer);
         if (stored.Status == TransactionStatus.Ongoing) return Prepare(stored, request);
-        return (request.Commits ? stored.IsCommitted : stored.IsAborted) ? Keep(stored) : Refuse(ErrorCode.InvalidTxnState);
+        return (request.Commits ? stored.IsCommitted : stored.IsAborted) ? Unchanged(stored) : Reject(ErrorCode.InvalidTxnState);
     }
 
     /// <summary>Protocol v2 bumps the epoch on every EndTxn, so a delayed request cannot be attributed to the next transaction (KP-52).</summary>
     internal static TransactionStep EndByProtocolV2(StoredTransaction stored, EndTransaction request, long nowMs)
     {
-        if (stored.WasOwnedBy(request.Producer) && (stored.IsCommitted || stored.IsAborted)) return EndAgain(stored, request);
-        if (!stored.IsOwnedBy(request.Producer)) return RefuseStranger(stored, request.Producer);
-        if (request.Commits && stored.Status != TransactionStatus.Ongoing) return Refuse(ErrorCode.InvalidTxnState);
+        if (stored.WasOwnedBy(request.Producer) && (stored.IsCommitted || stored.IsAborted)) return HandleRepeatedEnd(stored, request);
+        if (!stored.IsOwnedBy(request.Producer)) return RejectNonOwner(stored, request.Producer);
+        if (request.Commits && stored.Status != TransactionStatus.Ongoing) return Reject(ErrorCode.InvalidTxnState);
         if (stored.IsCompleting) return Wait;
-        if (After(stored.Producer, request) is not { } next) return NoSpareId;
+        if (NextIdentity(stored.Producer, request) is not { } next) return NoSpareId;
         if (stored.Status == TransactionStatus.Ongoing)
             return Prepare(Fence(stored) with { NextProducerId = stored.Producer.IsExhausted ? next.Id : ProducerIdentity.NoId }, request);
 
         // An in-flight batch could still start the transaction after this abort. The epoch bump fences that batch.
-        return Become(stored with
+        return TransitionTo(stored with
         {
             Status = TransactionStatus.CompleteAbort,
             Producer = next,
             PreviousProducerId = stored.Producer.Id,
             StartedMs = nowMs,
-            RaisedEpoch = true,
+            BumpedEpoch = true,
         });
     }
 
     /// <summary>Aborts with a bumped epoch, so that partitions with the marker reject the producer's remaining batches.</summary>
     internal static StoredTransaction Fence(StoredTransaction ongoing) =>
-        ongoing with { Status = TransactionStatus.PrepareAbort, Producer = ongoing.Producer.Raised(), RaisedEpoch = true, PreviousProducerId = ongoing.Producer.Id };
+        ongoing with { Status = TransactionStatus.PrepareAbort, Producer = ongoing.Producer.WithBumpedEpoch(), BumpedEpoch = true, PreviousProducerId = ongoing.Producer.Id };
 
     internal static StoredTransaction Complete(StoredTransaction completing) => completing with
     {
@@ -99,12 +99,12 @@ internal static class TransactionRules
     /// Handles EndTxn for a transaction that has already ended, because the response was lost or the transaction timed out. After a timeout the
     /// producer can abort and continue.
     /// </summary>
-    private static TransactionStep EndAgain(StoredTransaction stored, EndTransaction request)
+    private static TransactionStep HandleRepeatedEnd(StoredTransaction stored, EndTransaction request)
     {
-        if (request.Commits != stored.IsCommitted) return Refuse(request.Commits ? ErrorCode.TransactionAbortable : ErrorCode.InvalidTxnState);
-        if (stored.Owner.Epoch <= ProducerIdentity.EpochMax) return Keep(stored);
+        if (request.Commits != stored.IsCommitted) return Reject(request.Commits ? ErrorCode.TransactionAbortable : ErrorCode.InvalidTxnState);
+        if (stored.Owner.Epoch <= ProducerIdentity.EpochMax) return Unchanged(stored);
         if (stored.IsCompleting) return Wait;
-        return SpareOf(request) is { } fresh ? Become(stored with { Producer = fresh }) : NoSpareId;
+        return SpareOf(request) is { } fresh ? TransitionTo(stored with { Producer = fresh }) : NoSpareId;
     }
 
     private static TransactionStep Prepare(StoredTransaction stored, EndTransaction request)
@@ -112,13 +112,13 @@ internal static class TransactionRules
         var (status, cause) = request.Commits
             ? (TransactionStatus.PrepareCommit, TransactionEndCause.Committed)
             : (TransactionStatus.PrepareAbort, TransactionEndCause.Aborted);
-        return Become(stored with { Status = status, RaisedEpoch = request.IsProtocolV2 }) with { Cause = cause };
+        return TransitionTo(stored with { Status = status, BumpedEpoch = request.IsProtocolV2 }) with { Cause = cause };
     }
 
-    private static TransactionStep RefuseStranger(StoredTransaction stored, ProducerIdentity producer) =>
-        Refuse(producer.Id == stored.Producer.Id || stored.WasOwnedBy(producer) ? ErrorCode.ProducerFenced : ErrorCode.InvalidProducerIdMapping);
+    private static TransactionStep RejectNonOwner(StoredTransaction stored, ProducerIdentity producer) =>
+        Reject(producer.Id == stored.Producer.Id || stored.WasOwnedBy(producer) ? ErrorCode.ProducerFenced : ErrorCode.InvalidProducerIdMapping);
 
-    private static ProducerIdentity? After(ProducerIdentity producer, TransactionRequest request) => producer.IsExhausted ? SpareOf(request) : producer.Raised();
+    private static ProducerIdentity? NextIdentity(ProducerIdentity producer, TransactionRequest request) => producer.IsExhausted ? SpareOf(request) : producer.WithBumpedEpoch();
 
     private static ProducerIdentity? Usable(ProducerIdentity producer, TransactionRequest request) =>
         producer.Epoch > ProducerIdentity.EpochMax ? SpareOf(request) : producer;

@@ -23,7 +23,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     private bool _isStopped;
 
     /// <summary>True while the group's appends must go through this queue.</summary>
-    internal bool Holds(RaftGroupId group)
+    internal bool ContainsGroup(RaftGroupId group)
     {
         if (Volatile.Read(ref _groupCount) == 0) return false;
         lock (_gate) return _groups.ContainsKey(group);
@@ -55,7 +55,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
         lock (_gate)
         {
             if (_isScheduled || _isStopped || (_ranges.Count == 0 && _unfinished is null)) return;
-            if (link.Bulk.ForRaft is not { } connection || !connection.Sender.HasDataRoom) return;
+            if (link.Bulk.RaftConnection is not { } connection || !connection.Sender.HasDataCapacity) return;
             _isScheduled = true;
         }
 
@@ -135,7 +135,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     private CatchUpRange? Read(CatchUpRange range)
     {
         var message = range.Message;
-        if (link.Bulk.ForRaft is not { } connection)
+        if (link.Bulk.RaftConnection is not { } connection)
         {
             link.CountDropped(1);
             return null;
@@ -178,7 +178,7 @@ internal sealed class CatchUpQueue(PeerLink link, TransportContext context, Catc
     private void Finish(RaftGroupId group)
     {
         if (!_groups.TryGetValue(group, out var state) || --state.Pending > 0) return;
-        if (link.Bulk.ForRaft is { } connection)
+        if (link.Bulk.RaftConnection is { } connection)
         {
             state.Fence = connection.SendFence();
             return;

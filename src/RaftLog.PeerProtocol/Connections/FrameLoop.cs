@@ -11,27 +11,27 @@ internal static class FrameLoop
     /// <exception cref="IOException">The connection broke, or ended within a frame.</exception>
     internal static async Task RunAsync(PipeReader input, FrameReceiver frames, Liveness liveness, PeerCounters counters)
     {
-        var turn = new ThreadTurn();
+        var turn = new ThreadTimeSlice();
         try
         {
             while (true)
             {
                 var result = await input.ReadAsync();
                 if (result.IsCanceled) throw new IOException("the connection was closed by this broker");
-                liveness.Touch();
+                liveness.RecordActivity();
                 var buffer = result.Buffer;
                 var arrived = buffer.Length;
                 frames.Take(ref buffer);
                 Interlocked.Add(ref counters.BytesReceived, arrived - buffer.Length);
-                var isCut = !buffer.IsEmpty || frames.IsWithinFrame;
+                var isTruncated = !buffer.IsEmpty || frames.IsWithinFrame;
                 input.AdvanceTo(buffer.Start, buffer.End);
                 if (!result.IsCompleted)
                 {
-                    await turn.WorkedOnAsync(arrived - buffer.Length);
+                    await turn.YieldIfDueAsync(arrived - buffer.Length);
                     continue;
                 }
 
-                if (isCut) throw new IOException("the connection was closed in the middle of a frame");
+                if (isTruncated) throw new IOException("the connection was closed in the middle of a frame");
                 return;
             }
         }

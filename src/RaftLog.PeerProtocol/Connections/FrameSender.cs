@@ -13,7 +13,7 @@ internal interface IFrameSenderOwner
     void OnSendFailed(Exception exception);
 
     /// <summary>Called when the data queue has drained to half its limit.</summary>
-    void OnRoom();
+    void OnCapacityAvailable();
 }
 
 /// <summary>The queue limits of a <see cref="FrameSender"/>.</summary>
@@ -38,7 +38,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     internal const int FrameBytesTarget = 256 * 1024;
 
     private const int BeatBytes = 24;
-    private static readonly long RestTicks = Stopwatch.Frequency / 5000;
+    private static readonly long IdleTicks = Stopwatch.Frequency / 5000;
 
     private readonly Lock _gate = new();
     private readonly SenderLimits _limits;
@@ -83,7 +83,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     }
 
     /// <summary>True if the data queue would accept another message.</summary>
-    internal bool HasDataRoom
+    internal bool HasDataCapacity
     {
         get
         {
@@ -102,10 +102,10 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     internal bool TrySend(RaftGroupId group, in RaftMessage message)
     {
         bool isFirst;
-        var mayWriteHere = message.Kind != RaftMessageKind.Heartbeat;
+        var mayWriteInline = message.Kind != RaftMessageKind.Heartbeat;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Refuse();
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Reject();
             if (Beat.TryFrom(group, message, out var beat))
             {
                 if (!_beats.Add(beat)) Interlocked.Increment(ref _counters.Superseded);
@@ -121,7 +121,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere);
+        if (isFirst) Write(mayWriteInline);
         return true;
     }
 
@@ -134,7 +134,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             if (_isClosed || DataBytes >= _limits.DataBytesMax || EntryCodec.EstimateBytes(entries) > _limits.FrameBytesMax - FrameBytesTarget)
             {
                 EntryCodec.Release(CollectionsMarshal.AsSpan(entries));
-                return Refuse();
+                return Reject();
             }
 
             var data = Data(FrameType.Appends);
@@ -145,7 +145,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: true);
+        if (isFirst) Write(mayWriteInline: true);
         return true;
     }
 
@@ -155,7 +155,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || DataBytes >= _limits.DataBytesMax) return Refuse();
+            if (_isClosed || DataBytes >= _limits.DataBytesMax) return Reject();
             var data = Data(FrameType.Messages);
             RaftMessageCodec.Write(data, group, message);
             data.Count++;
@@ -163,7 +163,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: false);
+        if (isFirst) Write(mayWriteInline: false);
         return true;
     }
 
@@ -173,7 +173,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     /// <summary>
     /// Queues a response, ignoring the queue limit because in-progress requests are already bounded. Returns false if the connection is closed.
     /// </summary>
-    internal bool TryAnswer(ulong id, bool failed, Payload response) => TrySendCall(id, kind: 0, failed, response, isResponse: true);
+    internal bool TryRespond(ulong id, bool failed, Payload response) => TrySendCall(id, kind: 0, failed, response, isResponse: true);
 
     /// <summary>Queues a heartbeat. It replaces one that was not sent yet, because only the newest digest counts.</summary>
     internal bool TrySendHeartbeat(SleepDigest digest)
@@ -186,21 +186,21 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: true);
+        if (isFirst) Write(mayWriteInline: true);
         return true;
     }
 
-    internal bool TrySendSleep(QuiesceStep step, in SleepTie tie)
+    internal bool TrySendQuiesce(QuiesceStep step, in SleepTie tie)
     {
         bool isFirst;
         lock (_gate)
         {
-            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Refuse();
-            FrameEncoder.WriteSleep(Control(), step, tie);
+            if (_isClosed || ControlBytes >= _limits.ControlBytesMax) return Reject();
+            FrameEncoder.WriteQuiesce(Control(), step, tie);
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: false);
+        if (isFirst) Write(mayWriteInline: false);
         return true;
     }
 
@@ -226,7 +226,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: !behindData);
+        if (isFirst) Write(mayWriteInline: !behindData);
     }
 
     internal void SendPong(ulong number)
@@ -239,7 +239,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: true);
+        if (isFirst) Write(mayWriteInline: true);
     }
 
     /// <summary>Handles a pong. Returns false if it does not belong to one of this sender's flow-control pings.</summary>
@@ -248,11 +248,11 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         bool isFirst;
         lock (_gate)
         {
-            if (!_window.TryTake(number)) return false;
+            if (!_window.TryAcknowledge(number)) return false;
             isFirst = HasData && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: true);
+        if (isFirst) Write(mayWriteInline: true);
         return true;
     }
 
@@ -266,7 +266,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: false);
+        if (isFirst) Write(mayWriteInline: false);
     }
 
     /// <summary>Drops the queued messages and rejects new ones.</summary>
@@ -300,12 +300,12 @@ internal sealed class FrameSender : IThreadPoolWorkItem
             isFirst = _window.IsOpen && BeginWriting();
         }
 
-        if (isFirst) Write(mayWriteHere: false);
+        if (isFirst) Write(mayWriteInline: false);
         return true;
     }
 
     /// <summary>Rejects a message and, unless the connection is closed, arranges an <c>OnRoom</c> callback.</summary>
-    private bool Refuse()
+    private bool Reject()
     {
         _wasHalfFull |= !_isClosed;
         return false;
@@ -338,9 +338,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    private void Write(bool mayWriteHere)
+    private void Write(bool mayWriteInline)
     {
-        if (mayWriteHere && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > RestTicks) _ = WriteRoundsAsync(once: true);
+        if (mayWriteInline && Stopwatch.GetTimestamp() - Volatile.Read(ref _lastWriteAt) > IdleTicks) _ = WriteRoundsAsync(once: true);
         else ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
@@ -351,9 +351,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
     {
         try
         {
-            while (TryTakeRound(out var becameRoomy))
+            while (TryTakeRound(out var regainedCapacity))
             {
-                if (becameRoomy) _owner.OnRoom();
+                if (regainedCapacity) _owner.OnCapacityAvailable();
                 EncodeBeats();
                 var bytes = Gather();
                 await _output.WriteAsync(_segments);
@@ -386,9 +386,9 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         lock (_gate) return !_isClosed && (_control is not null || _beats.Count > 0 || _digest is not null || HasData);
     }
 
-    private bool TryTakeRound(out bool becameRoomy)
+    private bool TryTakeRound(out bool regainedCapacity)
     {
-        becameRoomy = false;
+        regainedCapacity = false;
         lock (_gate)
         {
             var hasControl = _control is not null || _beats.Count > 0 || _digest is not null;
@@ -401,8 +401,8 @@ internal sealed class FrameSender : IThreadPoolWorkItem
 
             if (hasControl) TakeControl();
             if (hasData) TakeData();
-            becameRoomy = _wasHalfFull && DataBytes <= _limits.DataBytesMax / 2;
-            if (becameRoomy) _wasHalfFull = false;
+            regainedCapacity = _wasHalfFull && DataBytes <= _limits.DataBytesMax / 2;
+            if (regainedCapacity) _wasHalfFull = false;
             return true;
         }
     }

@@ -9,30 +9,30 @@ namespace RaftLog.PeerProtocol.Connections;
 internal struct InFlightWindow(long bytesMax)
 {
     /// <summary>Distinguishes flow-control pings from other pings, which are numbered from 1.</summary>
-    private const ulong Mark = 1UL << 63;
+    private const ulong FlowControlBit = 1UL << 63;
 
-    private long _written;
-    private long _asked;
-    private long _taken;
+    private long _writtenBytes;
+    private long _pingedBytes;
+    private long _acknowledgedBytes;
 
     /// <summary>True when more may be written.</summary>
-    internal readonly bool IsOpen => _written - _taken < bytesMax;
+    internal readonly bool IsOpen => _writtenBytes - _acknowledgedBytes < bytesMax;
 
     /// <summary>Counts bytes that are about to be written.</summary>
     /// <returns>The number of a ping to send after these bytes, or null if no ping is due.</returns>
     internal ulong? Write(long bytes)
     {
-        _written += bytes;
-        if (_written - _asked < bytesMax / 4) return null;
-        _asked = _written;
-        return Mark | (ulong)_written;
+        _writtenBytes += bytes;
+        if (_writtenBytes - _pingedBytes < bytesMax / 4) return null;
+        _pingedBytes = _writtenBytes;
+        return FlowControlBit | (ulong)_writtenBytes;
     }
 
     /// <summary>Handles a pong. Returns false if it does not belong to a flow-control ping.</summary>
-    internal bool TryTake(ulong number)
+    internal bool TryAcknowledge(ulong number)
     {
-        if ((number & Mark) == 0) return false;
-        _taken = Math.Clamp((long)(number & ~Mark), _taken, _written);
+        if ((number & FlowControlBit) == 0) return false;
+        _acknowledgedBytes = Math.Clamp((long)(number & ~FlowControlBit), _acknowledgedBytes, _writtenBytes);
         return true;
     }
 }

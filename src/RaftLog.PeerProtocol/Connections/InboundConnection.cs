@@ -18,7 +18,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     private readonly Liveness _liveness;
     private readonly FrameSender _sender;
     private readonly PeerCounters _counters;
-    private readonly CancellationTokenSource _gone = new();
+    private readonly CancellationTokenSource _closed = new();
     private int _callsInProgress;
     private int _isClosed;
     private string? _reason;
@@ -62,25 +62,25 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
             reason = _reason ?? broken.Message;
         }
 #pragma warning disable CA1031 // The connection's exception boundary.
-        catch (Exception unforeseen)
+        catch (Exception unexpected)
 #pragma warning restore CA1031
         {
-            reason = unforeseen.Message;
-            Log.ConnectionFailed(_context.Logger, Peer.Node, unforeseen);
+            reason = unexpected.Message;
+            Log.ConnectionFailed(_context.Logger, Peer.Node, unexpected);
         }
 
         Close(reason);
-        await _gone.CancelAsync();
+        await _closed.CancelAsync();
         Log.InboundEnded(_context.Logger, Peer.Node, $"{_transport.RemoteEndPoint}", reason);
     }
 
     /// <summary>Call only after <see cref="RunAsync"/> has completed.</summary>
-    public void Dispose() => _gone.Dispose();
+    public void Dispose() => _closed.Dispose();
 
     /// <summary>Called once per ping interval. Closes the connection after a long silence, because a live peer would have sent pings.</summary>
     internal void Tick()
     {
-        if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
+        if (_liveness.TickAndCheckTimeout(_context.Options.IdleTicksMax))
             Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
     }
 
@@ -97,7 +97,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 
     void IFrameSenderOwner.OnSendFailed(Exception exception) => Close(exception.Message);
 
-    void IFrameSenderOwner.OnRoom()
+    void IFrameSenderOwner.OnCapacityAvailable()
     {
         // Responses never wait for queue space: the limit on in-progress requests bounds them.
     }
@@ -120,10 +120,10 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         _context.Receiver.HeartbeatReceived(Peer.Node, Peer.Incarnation, digest);
     }
 
-    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie)
+    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie)
     {
         if (Handshake.IsCallsOnly) throw CallsOnly();
-        _context.Receiver.SleepReceived(Peer.Node, Peer.Incarnation, step, tie);
+        _context.Receiver.QuiesceReceived(Peer.Node, Peer.Incarnation, step, tie);
     }
 
     void IFrameSink.OnPing(ulong number) => _sender.SendPong(number);
@@ -138,7 +138,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         if (Interlocked.Increment(ref _callsInProgress) > _context.Options.CallsInProgressMax)
         {
             Interlocked.Decrement(ref _callsInProgress);
-            Answer(id, failed: true, Encoding.UTF8.GetBytes($"Node {_context.Options.SelfId} has too many requests in progress."));
+            Respond(id, failed: true, Encoding.UTF8.GetBytes($"Node {_context.Options.SelfId} has too many requests in progress."));
             return;
         }
 
@@ -158,16 +158,16 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
     {
         try
         {
-            var response = await _context.CallHandler.HandleAsync(Peer, kind, request.Memory, _gone.Token);
+            var response = await _context.CallHandler.HandleAsync(Peer, kind, request.Memory, _closed.Token);
             if (response.Length > IPeerCalls.BytesMax)
             {
-                Answer(id, failed: true, Encoding.UTF8.GetBytes($"The response of {response.Length} bytes exceeds the limit of {IPeerCalls.BytesMax}."));
+                Respond(id, failed: true, Encoding.UTF8.GetBytes($"The response of {response.Length} bytes exceeds the limit of {IPeerCalls.BytesMax}."));
                 return;
             }
 
-            Answer(id, failed: false, response.Span);
+            Respond(id, failed: false, response.Span);
         }
-        catch (OperationCanceledException) when (_gone.IsCancellationRequested)
+        catch (OperationCanceledException) when (_closed.IsCancellationRequested)
         {
             // The connection is closed, so no response is needed.
         }
@@ -176,7 +176,7 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
 #pragma warning restore CA1031
         {
             if (failure is not PeerCallException) Log.CallFailed(_context.Logger, Peer.Node, kind, failure);
-            Answer(id, failed: true, Encoding.UTF8.GetBytes(failure.Message));
+            Respond(id, failed: true, Encoding.UTF8.GetBytes(failure.Message));
         }
         finally
         {
@@ -185,6 +185,6 @@ internal sealed class InboundConnection : IFrameSink, IFrameSenderOwner, IDispos
         }
     }
 
-    private void Answer(ulong id, bool failed, ReadOnlySpan<byte> response) =>
-        _sender.TryAnswer(id, failed, _context.Options.Payloads.Copy(response));
+    private void Respond(ulong id, bool failed, ReadOnlySpan<byte> response) =>
+        _sender.TryRespond(id, failed, _context.Options.Payloads.Copy(response));
 }

@@ -6,16 +6,16 @@ namespace RaftLog.PeerProtocol.Connections;
 /// </summary>
 internal sealed class Liveness
 {
-    private int _silentTicks;
+    private int _idleTicks;
 
     /// <summary>
     /// Records a sign of life: bytes arrived, or a large write completed. Kernel buffers alone cannot absorb large writes for long.
     /// </summary>
-    internal void Touch()
+    internal void RecordActivity()
     {
-        if (Volatile.Read(ref _silentTicks) != 0) Volatile.Write(ref _silentTicks, 0);
+        if (Volatile.Read(ref _idleTicks) != 0) Volatile.Write(ref _idleTicks, 0);
     }
 
     /// <summary>Counts one ping interval. Returns true after more than <paramref name="ticksMax"/> consecutive silent intervals.</summary>
-    internal bool TickIsTooSilent(int ticksMax) => Interlocked.Increment(ref _silentTicks) > ticksMax;
+    internal bool TickAndCheckTimeout(int ticksMax) => Interlocked.Increment(ref _idleTicks) > ticksMax;
 }

@@ -21,7 +21,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     private readonly IPeerOutput _output;
     private readonly Liveness _liveness;
     private readonly OutboundLane _lane;
-    private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerCounters _counters;
     private ulong _lastPing;
     private ulong _timedPing;
@@ -59,7 +59,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     internal PendingCalls Calls { get; } = new();
 
     /// <summary>Completes when the connection closes or starts draining.</summary>
-    internal Task Over => _over.Task;
+    internal Task Ended => _ended.Task;
 
     /// <summary>The reason for closing; null if the connection is open or was retired.</summary>
     internal string? Reason => _isRetiring ? null : _reason;
@@ -84,11 +84,11 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
             reason = broken.Message;
         }
 #pragma warning disable CA1031 // The connection's exception boundary.
-        catch (Exception unforeseen)
+        catch (Exception unexpected)
 #pragma warning restore CA1031
         {
-            reason = unforeseen.Message;
-            Log.ConnectionFailed(_context.Logger, Handshake.Peer.Node, unforeseen);
+            reason = unexpected.Message;
+            Log.ConnectionFailed(_context.Logger, Handshake.Peer.Node, unexpected);
         }
 
         Close(reason);
@@ -101,7 +101,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     /// <summary>Called once per ping interval. Checks the peer's liveness and sends a ping.</summary>
     internal void Tick()
     {
-        if (_liveness.TickIsTooSilent(_context.Options.SilentTicksMax))
+        if (_liveness.TickAndCheckTimeout(_context.Options.IdleTicksMax))
         {
             Close($"read timeout: no data received for {_context.Options.SilenceMax.TotalMilliseconds:F0} ms");
             return;
@@ -125,7 +125,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
     internal void Retire()
     {
         _isRetiring = true;
-        _over.TrySetResult();
+        _ended.TrySetResult();
         if (Calls.TryEnd()) Close("replaced");
     }
 
@@ -139,12 +139,12 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
         // Dispose only the socket. That ends the pending read, and the stream must not be disposed before then.
         _socket.Dispose();
-        _over.TrySetResult();
+        _ended.TrySetResult();
     }
 
     void IFrameSenderOwner.OnSendFailed(Exception exception) => Close(exception.Message);
 
-    void IFrameSenderOwner.OnRoom() => _lane.OnRoom();
+    void IFrameSenderOwner.OnCapacityAvailable() => _lane.OnCapacityAvailable();
 
     void IFrameSink.OnPong(ulong number)
     {
@@ -178,7 +178,7 @@ internal sealed class OutboundConnection : IFrameSink, IFrameSenderOwner
 
     void IFrameSink.OnNodeHeartbeat(SleepDigest digest) => throw Unexpected("a heartbeat");
 
-    void IFrameSink.OnSleep(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
+    void IFrameSink.OnQuiesce(QuiesceStep step, in SleepTie tie) => throw Unexpected("a quiescence message");
 
     void IFrameSink.OnCallRequest(ulong id, byte kind, in ReadOnlySequence<byte> request) => throw Unexpected("a request");
 

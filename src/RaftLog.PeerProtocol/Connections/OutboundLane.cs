@@ -18,8 +18,8 @@ internal sealed class OutboundLane : IAsyncDisposable
     private readonly Lock _gate = new();
     private readonly List<OutboundConnection> _retiring = [];
     private TaskCompletionSource<OutboundConnection> _next = NewNext();
-    private readonly TaskCompletionSource _tried = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TaskCompletionSource _kick = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _firstAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _skipBackoff = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private OutboundConnection? _current;
     private Task _loop = Task.CompletedTask;
     private int _failures;
@@ -40,12 +40,12 @@ internal sealed class OutboundLane : IAsyncDisposable
     internal OutboundConnection? Current => Volatile.Read(ref _current);
 
     /// <summary>The connection for Raft messages; null if the lane is disconnected or its connection allows only RPCs.</summary>
-    internal OutboundConnection? ForRaft => Current is { Handshake.IsCallsOnly: false } current ? current : null;
+    internal OutboundConnection? RaftConnection => Current is { Handshake.IsCallsOnly: false } current ? current : null;
 
     /// <summary>
     /// Completes when a handshake has passed the peer's rollback check of this broker's data directory, or a connection attempt has failed.
     /// </summary>
-    internal Task Tried => _tried.Task;
+    internal Task FirstAttempt => _firstAttempt.Task;
 
     internal void Start() => _loop = Task.Run(RunAsync);
 
@@ -53,11 +53,11 @@ internal sealed class OutboundLane : IAsyncDisposable
     /// Called when the peer has connected to this broker. Ends any reconnect backoff. Also closes a connection to an earlier incarnation of the peer:
     /// that process is dead, even if TCP has not noticed.
     /// </summary>
-    internal void Heard(PeerIdentity peer)
+    internal void OnPeerConnected(PeerIdentity peer)
     {
         if (Current is { } current && current.Handshake.Peer.NodeUuid == peer.NodeUuid && current.Handshake.Peer.Incarnation != peer.Incarnation)
             current.Close("the peer restarted");
-        lock (_gate) _kick.TrySetResult();
+        lock (_gate) _skipBackoff.TrySetResult();
     }
 
     /// <summary>Returns the current connection, or waits for the next connection attempt.</summary>
@@ -76,7 +76,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
     }
 
-    internal void OnRoom() => _link.OnRoom(Lane);
+    internal void OnCapacityAvailable() => _link.OnCapacityAvailable(Lane);
 
     internal void PongReceived(OutboundConnection connection, ulong number)
     {
@@ -114,7 +114,7 @@ internal sealed class OutboundLane : IAsyncDisposable
             if (await TryDialAsync() is not { } connection)
             {
                 _failures++;
-                _tried.TrySetResult();
+                _firstAttempt.TrySetResult();
             }
             else
             {
@@ -134,10 +134,10 @@ internal sealed class OutboundLane : IAsyncDisposable
         {
             return await _dialler.DialAsync(this, _link.Address, _link.Node, _stop.Token);
         }
-        catch (HandshakeRejectedException refused)
+        catch (HandshakeRejectedException rejected)
         {
-            failure = LinkFailure.Of(refused);
-            LogRefusal(refused);
+            failure = LinkFailure.Of(rejected);
+            LogRejection(rejected);
 
             // Back off further: a misconfiguration is not fixed within milliseconds.
             _failures += 8;
@@ -148,11 +148,11 @@ internal sealed class OutboundLane : IAsyncDisposable
             if (!_stop.IsCancellationRequested) Log.Unreachable(_context.Logger, _link.Node, _link.Address, failure.Reason);
         }
 #pragma warning disable CA1031 // The lane's exception boundary: it must keep reconnecting after any error.
-        catch (Exception unforeseen)
+        catch (Exception unexpected)
 #pragma warning restore CA1031
         {
-            failure = LinkFailure.Of(unforeseen);
-            Log.ConnectionFailed(_context.Logger, _link.Node, unforeseen);
+            failure = LinkFailure.Of(unexpected);
+            Log.ConnectionFailed(_context.Logger, _link.Node, unexpected);
         }
 
         _link.LastFailure = failure;
@@ -183,9 +183,9 @@ internal sealed class OutboundLane : IAsyncDisposable
         // The handshake may have started just before this node joined its cluster.
         if (connection.Handshake.IsBeforeCluster && _context.ClusterId is not null) connection.Retire();
         _link.OnConnected(this, connection);
-        if (connection.Handshake.RememberedAge > 0) _ = PassAsync(connection);
-        else _tried.TrySetResult();
-        await connection.Over;
+        if (connection.Handshake.RememberedAge > 0) _ = HandleRollbackAsync(connection);
+        else _firstAttempt.TrySetResult();
+        await connection.Ended;
         lock (_gate)
         {
             Volatile.Write(ref _current, null);
@@ -199,17 +199,17 @@ internal sealed class OutboundLane : IAsyncDisposable
             if (!_stop.IsCancellationRequested) Log.Lost(_context.Logger, _link.Node, _link.Address, reason);
         }
 
-        _ = ForgetAsync(connection, reading);
+        _ = RemoveWhenDrainedAsync(connection, reading);
     }
 
     /// <summary>
     /// Handles the peer's report that this broker's data directory was rolled back. Reconnects once it is safe to send Raft messages.
     /// </summary>
-    private async Task PassAsync(OutboundConnection connection)
+    private async Task HandleRollbackAsync(OutboundConnection connection)
     {
         try
         {
-            await _context.Options.Ages!.PassAsync(connection.Handshake.Peer, connection.Handshake.RememberedAge);
+            await _context.Options.Generations!.AdvancePastAsync(connection.Handshake.Peer, connection.Handshake.RememberedAge);
             connection.Retire();
         }
 #pragma warning disable CA1031 // Any failure is safe here, because this connection carries no Raft messages.
@@ -220,7 +220,7 @@ internal sealed class OutboundLane : IAsyncDisposable
         }
     }
 
-    private async Task ForgetAsync(OutboundConnection connection, Task reading)
+    private async Task RemoveWhenDrainedAsync(OutboundConnection connection, Task reading)
     {
         await reading;
         lock (_gate) _retiring.Remove(connection);
@@ -234,21 +234,21 @@ internal sealed class OutboundLane : IAsyncDisposable
 #pragma warning disable CA5394 // Not a secret.
         delay *= 0.5 + (Random.Shared.NextDouble() / 2);
 #pragma warning restore CA5394
-        Task kick;
+        Task skipBackoff;
         lock (_gate)
         {
-            _kick = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            kick = _kick.Task;
+            _skipBackoff = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            skipBackoff = _skipBackoff.Task;
         }
 
         using var awake = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        await Task.WhenAny(Task.Delay(delay, _context.Options.Time, awake.Token), kick);
+        await Task.WhenAny(Task.Delay(delay, _context.Options.Time, awake.Token), skipBackoff);
         await awake.CancelAsync();
     }
 
-    private void LogRefusal(HandshakeRejectedException refused)
+    private void LogRejection(HandshakeRejectedException rejected)
     {
-        if (refused.IsFromPeer) Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, refused.Code, refused.Message);
-        else Log.PeerRefused(_context.Logger, _link.Node, _link.Address, refused.Code, refused.Message);
+        if (rejected.IsFromPeer) Log.RefusedByPeer(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
+        else Log.PeerRefused(_context.Logger, _link.Node, _link.Address, rejected.Code, rejected.Message);
     }
 }

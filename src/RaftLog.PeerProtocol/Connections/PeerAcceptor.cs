@@ -11,9 +11,9 @@ namespace RaftLog.PeerProtocol.Connections;
 
 /// <summary>Runs the TLS and peer handshakes on accepted connections, and tracks the established connections until they close.</summary>
 /// <param name="context">The state shared by all connections.</param>
-/// <param name="onHeard">Called when a peer completes a handshake, which shows that the peer is up.</param>
+/// <param name="onPeerConnected">Called when a peer completes a handshake, which shows that the peer is up.</param>
 /// <param name="countersOf">Returns a peer's counters.</param>
-internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity> onHeard, Func<NodeId, PeerCounters> countersOf)
+internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity> onPeerConnected, Func<NodeId, PeerCounters> countersOf)
 {
     private readonly ConcurrentDictionary<InboundConnection, Task> _connections = [];
     private int _pending;
@@ -43,7 +43,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
             var isAdmitted = Interlocked.Increment(ref _pending) <= context.Options.PendingHandshakesMax;
             try
             {
-                if (isAdmitted && context.Options.ServerTls is { } tls && (context.Options.IsTlsRequired || await SpeaksTlsAsync(input, either.Token)))
+                if (isAdmitted && context.Options.ServerTls is { } tls && (context.Options.IsTlsRequired || await DetectTlsAsync(input, either.Token)))
                 {
                     secured = new SslStream(new DuplexPipeStream(transport.Transport));
                     await secured.AuthenticateAsServerAsync(tls(), either.Token);
@@ -52,7 +52,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
                     output = new StreamOutput(secured, liveness);
                 }
 
-                result = await ShakeHandsAsync(transport, input, output, isAdmitted, either.Token);
+                result = await HandshakeAsync(transport, input, output, isAdmitted, either.Token);
             }
             finally
             {
@@ -96,11 +96,11 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         await Task.WhenAll(_connections.Values);
     }
 
-    private static async ValueTask<bool> SpeaksTlsAsync(PipeReader input, CancellationToken cancellationToken) =>
+    private static async ValueTask<bool> DetectTlsAsync(PipeReader input, CancellationToken cancellationToken) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) == ForeignProtocol.Tls;
 
     /// <summary>Closes stale connections from earlier incarnations of the peer.</summary>
-    private void CloseEarlier(PeerIdentity peer)
+    private void CloseEarlierIncarnations(PeerIdentity peer)
     {
         foreach (var connection in _connections.Keys)
         {
@@ -110,7 +110,7 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
     }
 
     /// <summary>Runs the handshake. Returns null on a rejection, which is logged and reported to the peer.</summary>
-    private async Task<HandshakeResult?> ShakeHandsAsync(
+    private async Task<HandshakeResult?> HandshakeAsync(
         ConnectionContext transport, PipeReader input, IPeerOutput output, bool isAdmitted, CancellationToken cancellationToken)
     {
         var handshake = context.NewHandshake();
@@ -119,19 +119,19 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         {
             if (isAdmitted) return await handshake.AcceptAsync(stream, cancellationToken);
             var busy = new HandshakeRejectedException(HandshakeRejectionCode.Busy, "too many handshakes are in progress: retry later");
-            await handshake.RefuseAsync(stream, busy, cancellationToken);
+            await handshake.RejectAsync(stream, busy, cancellationToken);
             throw busy;
         }
-        catch (HandshakeRejectedException refused)
+        catch (HandshakeRejectedException rejected)
         {
-            Log.RefusedInbound(context.Logger, transport.RemoteEndPoint, refused.Code, refused.Message);
+            Log.RefusedInbound(context.Logger, transport.RemoteEndPoint, rejected.Code, rejected.Message);
             return null;
         }
     }
 
     private async Task ServeAsync(ConnectionContext transport, HandshakeResult result, PipeReader input, IPeerOutput output, Liveness liveness)
     {
-        liveness.Touch();
+        liveness.RecordActivity();
         using var connection = new InboundConnection(context, result, transport, input, output, liveness, countersOf(result.Peer.Node));
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections[connection] = done.Task;
@@ -141,8 +141,8 @@ internal sealed class PeerAcceptor(TransportContext context, Action<PeerIdentity
         {
             // The handshake may have started just before this node joined its cluster.
             if (result.IsBeforeCluster && context.ClusterId is not null) connection.Retire();
-            CloseEarlier(result.Peer);
-            onHeard(result.Peer);
+            CloseEarlierIncarnations(result.Peer);
+            onPeerConnected(result.Peer);
             await connection.RunAsync();
         }
         finally

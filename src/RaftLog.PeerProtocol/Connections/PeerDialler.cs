@@ -71,8 +71,8 @@ internal sealed class PeerDialler(TransportContext context)
 
                 var input = PipeReader.Create(stream, new StreamPipeReaderOptions(
                     context.Blocks, bufferSize: SocketBlockPool.BlockBytes, minimumReadSize: 4096, leaveOpen: true, useZeroByteReads: true));
-                var result = await ShakeHandsAsync(new HandshakeStream(input, output), peer, lane.Lane, isSecured: tls is not null, either.Token);
-                liveness.Touch();
+                var result = await HandshakeAsync(new HandshakeStream(input, output), peer, lane.Lane, isSecured: tls is not null, either.Token);
+                liveness.RecordActivity();
                 return new OutboundConnection(context, lane, result, socket, stream, input, output, liveness);
             }
             catch (OperationCanceledException) when (deadline.IsCancellationRequested)
@@ -100,7 +100,7 @@ internal sealed class PeerDialler(TransportContext context)
         }
     }
 
-    private async Task<HandshakeResult> ShakeHandsAsync(HandshakeStream stream, NodeId peer, PeerLane lane, bool isSecured, CancellationToken cancellationToken)
+    private async Task<HandshakeResult> HandshakeAsync(HandshakeStream stream, NodeId peer, PeerLane lane, bool isSecured, CancellationToken cancellationToken)
     {
         try
         {

@@ -59,11 +59,11 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
                 SendAppend(group, message, source);
                 break;
             case RaftMessageKind.InstallSnapshot or RaftMessageKind.RepairResponse:
-                if (Bulk.ForRaft is not { } bulk) CountDropped(1);
+                if (Bulk.RaftConnection is not { } bulk) CountDropped(1);
                 else if (!bulk.Sender.TrySendData(group, message)) OnDropped();
                 break;
             default:
-                if (Urgent.ForRaft is not { } urgent) CountDropped(1);
+                if (Urgent.RaftConnection is not { } urgent) CountDropped(1);
                 else if (!urgent.Sender.TrySend(group, message)) OnDropped();
                 break;
         }
@@ -71,13 +71,13 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     internal void SendHeartbeat(SleepDigest digest)
     {
-        if (Urgent.ForRaft is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest)) CountDropped(1);
+        if (Urgent.RaftConnection is not { } urgent || !urgent.Sender.TrySendHeartbeat(digest)) CountDropped(1);
     }
 
-    internal void SendSleep(QuiesceStep step, in SleepTie tie)
+    internal void SendQuiesce(QuiesceStep step, in SleepTie tie)
     {
-        if (Urgent.ForRaft is not { } urgent) CountDropped(1);
-        else if (!urgent.Sender.TrySendSleep(step, tie)) OnDropped();
+        if (Urgent.RaftConnection is not { } urgent) CountDropped(1);
+        else if (!urgent.Sender.TrySendQuiesce(step, tie)) OnDropped();
     }
 
     /// <summary>Sends an RPC to the peer; see <see cref="IPeerCalls.CallAsync"/>.</summary>
@@ -90,10 +90,10 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             while (true)
             {
                 var connection = await Bulk.GetAsync().WaitAsync(either.Token);
-                if (connection.Calls.TryAdd(out var id) is { } answer) return await AskAsync(connection, id, kind, request, answer, either.Token);
+                if (connection.Calls.TryAdd(out var id) is { } response) return await SendRequestAsync(connection, id, kind, request, response, either.Token);
 
                 // The connection has just closed. Wait for the outcome of the next connection attempt.
-                await connection.Over.WaitAsync(either.Token);
+                await connection.Ended.WaitAsync(either.Token);
                 await Task.Yield();
             }
         }
@@ -109,7 +109,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         _context.LanesChanged?.Invoke();
         if (connection.Handshake.IsCallsOnly) return;
         if (lane.Lane == PeerLane.Bulk) CatchUp.Schedule();
-        if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1) TellUnreachable();
+        if (Interlocked.Exchange(ref _droppedWhileDown, 0) == 1) NotifyUnreachable();
     }
 
     /// <summary>Called when a lane disconnects. Its in-flight messages are lost.</summary>
@@ -118,11 +118,11 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         _context.LanesChanged?.Invoke();
         if (lane.Lane == PeerLane.Bulk) CatchUp.Clear();
         Volatile.Write(ref _isOverBudget, 0);
-        if (!connection.Handshake.IsCallsOnly) TellUnreachable();
+        if (!connection.Handshake.IsCallsOnly) NotifyUnreachable();
     }
 
     /// <summary>Called when a lane's queue has room again. The next overflow then notifies the groups again.</summary>
-    internal void OnRoom(PeerLane lane)
+    internal void OnCapacityAvailable(PeerLane lane)
     {
         Volatile.Write(ref _isOverBudget, 0);
         if (lane == PeerLane.Bulk) CatchUp.Schedule();
@@ -132,7 +132,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
     internal void OnDropped()
     {
         CountDropped(1);
-        if (Interlocked.Exchange(ref _isOverBudget, 1) == 0) TellUnreachable();
+        if (Interlocked.Exchange(ref _isOverBudget, 1) == 0) NotifyUnreachable();
     }
 
     /// <summary>Counts dropped messages. The groups are notified when a lane next connects.</summary>
@@ -150,7 +150,7 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
         var failure = LastFailure;
         return new PeerStatus(Node, Address)
         {
-            IsConnected = Urgent.ForRaft is not null,
+            IsConnected = Urgent.RaftConnection is not null,
             IsBulkConnected = bulk is not null,
             IsCallsOnly = bulk is { Handshake.IsCallsOnly: true },
             Version = urgent?.Handshake.Version ?? 0,
@@ -163,24 +163,24 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
             Writes = Interlocked.Read(ref Counters.Writes),
             RoundTrip = roundTrip < 0 ? null : TimeSpan.FromTicks(roundTrip),
             LastFailure = failure?.Reason,
-            IsCertificateRefused = failure is { IsCertificateRefused: true },
+            IsCertificateRejected = failure is { IsCertificateRejected: true },
         };
     }
 
     void IThreadPoolWorkItem.Execute() => _context.Receiver.PeerUnreachable(Node);
 
     /// <summary>Notifies the groups on the thread pool, because the caller may be a group's pump, which is not reentrant.</summary>
-    private void TellUnreachable() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    private void NotifyUnreachable() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
-    private static async Task<ReadOnlyMemory<byte>> AskAsync(
-        OutboundConnection connection, ulong id, byte kind, Payload request, Task<ReadOnlyMemory<byte>> answer, CancellationToken cancellationToken)
+    private static async Task<ReadOnlyMemory<byte>> SendRequestAsync(
+        OutboundConnection connection, ulong id, byte kind, Payload request, Task<ReadOnlyMemory<byte>> response, CancellationToken cancellationToken)
     {
         try
         {
             request.AddReference();
             if (!connection.Sender.TryCall(id, kind, request))
                 throw new PeerCallException($"The send queue for node {connection.Handshake.Peer.Node} is full.");
-            return await answer.WaitAsync(cancellationToken);
+            return await response.WaitAsync(cancellationToken);
         }
         finally
         {
@@ -190,15 +190,15 @@ internal sealed class PeerLink : IThreadPoolWorkItem, IAsyncDisposable
 
     private void SendAppend(RaftGroupId group, in RaftMessage message, IEntrySource source)
     {
-        if (Urgent.ForRaft is not { } connection)
+        if (Urgent.RaftConnection is not { } connection)
         {
             CountDropped(1);
             return;
         }
 
         var rest = message;
-        if (!CatchUp.Holds(group) && TrySendFromMemory(connection, group, ref rest, source)) return;
-        if (Bulk.ForRaft is null) CountDropped(1);
+        if (!CatchUp.ContainsGroup(group) && TrySendFromMemory(connection, group, ref rest, source)) return;
+        if (Bulk.RaftConnection is null) CountDropped(1);
         else if (!CatchUp.TryAdd(group, rest, source)) OnDropped();
     }
 

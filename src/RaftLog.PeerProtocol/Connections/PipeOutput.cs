@@ -30,7 +30,7 @@ internal sealed class PipeOutput(PipeWriter pipe, Liveness liveness) : IPeerOutp
                 }
 
                 Require(await pipe.WriteAsync(piece));
-                liveness.Touch();
+                liveness.RecordActivity();
             }
         }
 

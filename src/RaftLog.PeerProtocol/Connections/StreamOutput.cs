@@ -24,7 +24,7 @@ internal sealed class StreamOutput(Stream stream, Liveness liveness) : IPeerOutp
             {
                 var piece = segment.AsMemory(offset, Math.Min(PieceBytesMax, segment.Count - offset));
                 await stream.WriteAsync(piece);
-                if (piece.Length >= LargeBytesMin) liveness.Touch();
+                if (piece.Length >= LargeBytesMin) liveness.RecordActivity();
             }
         }
 

@@ -44,5 +44,5 @@ internal sealed class TransportContext
 
     /// <summary>Creates a handshake with this node's current identity.</summary>
     internal PeerHandshake NewHandshake() => new(
-        new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId), Options.Versions, Options.SharedSecret, Options.Ages);
+        new HandshakeIdentity(Options.SelfId, Options.NodeUuid, Options.Incarnation, ClusterId), Options.Versions, Options.SharedSecret, Options.Generations);
 }

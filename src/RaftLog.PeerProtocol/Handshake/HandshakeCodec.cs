@@ -33,7 +33,7 @@ internal static class HandshakeCodec
     internal const byte ChallengeType = 2;
     internal const byte ProofType = 3;
     internal const byte WelcomeType = 4;
-    internal const byte RefusalType = 5;
+    internal const byte RejectionType = 5;
 
     private const int LengthOffset = 8;
     private const int CrcOffset = 12;
@@ -51,7 +51,7 @@ internal static class HandshakeCodec
         writer.Identity(hello.Self);
         writer.Int32(hello.Expected.Value);
         writer.Bytes(hello.Nonce);
-        if (hello.Age != 0) writer.Int64(hello.Age);
+        if (hello.Generation != 0) writer.Int64(hello.Generation);
         return writer.Finish();
     }
 
@@ -62,7 +62,7 @@ internal static class HandshakeCodec
         writer.Byte(challenge.HasSecret ? (byte)1 : (byte)0);
         writer.Identity(challenge.Self);
         writer.Bytes(challenge.Nonce);
-        if (challenge.RememberedAge != 0) writer.Int64(challenge.RememberedAge);
+        if (challenge.LastSeenGeneration != 0) writer.Int64(challenge.LastSeenGeneration);
         return writer.Finish();
     }
 
@@ -70,14 +70,14 @@ internal static class HandshakeCodec
 
     internal static byte[] EncodeWelcome(ReadOnlySpan<byte> proof) => EncodeProof(WelcomeType, proof);
 
-    internal static byte[] Encode(HandshakeRejection refusal)
+    internal static byte[] Encode(HandshakeRejection rejection)
     {
-        var text = Encoding.UTF8.GetBytes(refusal.Text).AsSpan();
+        var text = Encoding.UTF8.GetBytes(rejection.Text).AsSpan();
         if (text.Length > TextBytesMax) text = text[..TextBytesMax];
-        var writer = new Writer(RefusalType);
-        writer.Byte((byte)refusal.Code);
-        writer.UInt16(refusal.Versions.Min);
-        writer.UInt16(refusal.Versions.Max);
+        var writer = new Writer(RejectionType);
+        writer.Byte((byte)rejection.Code);
+        writer.UInt16(rejection.Versions.Min);
+        writer.UInt16(rejection.Versions.Max);
         writer.UInt16((ushort)text.Length);
         writer.Bytes(text);
         return writer.Finish();
@@ -105,7 +105,7 @@ internal static class HandshakeCodec
         if (!reader.Versions(out var versions) || !reader.Byte(out var lane) || !reader.Byte(out var hasSecret)) return false;
         if (!reader.Identity(out var self) || !reader.Int32(out var expected) || !reader.Bytes(NonceBytes, out var nonce)) return false;
         if ((PeerLane)lane is not (PeerLane.Urgent or PeerLane.Bulk) || hasSecret > 1) return false;
-        hello = new Hello(versions, (PeerLane)lane, hasSecret == 1, self!, new NodeId(expected), nonce.ToArray(), reader.AgeOrNone());
+        hello = new Hello(versions, (PeerLane)lane, hasSecret == 1, self!, new NodeId(expected), nonce.ToArray(), reader.GenerationOrNone());
         return true;
     }
 
@@ -115,7 +115,7 @@ internal static class HandshakeCodec
         var reader = new Reader(message[(PrefixBytes + 1)..]);
         if (!reader.UInt16(out var version) || !reader.Byte(out var hasSecret) || hasSecret > 1) return false;
         if (!reader.Identity(out var self) || !reader.Bytes(NonceBytes, out var nonce)) return false;
-        challenge = new Challenge(version, hasSecret == 1, self!, nonce.ToArray(), reader.AgeOrNone());
+        challenge = new Challenge(version, hasSecret == 1, self!, nonce.ToArray(), reader.GenerationOrNone());
         return true;
     }
 
@@ -123,13 +123,13 @@ internal static class HandshakeCodec
     internal static bool TryReadProof(ReadOnlySpan<byte> message, out ReadOnlySpan<byte> proof) =>
         new Reader(message[(PrefixBytes + 1)..]).Bytes(ProofBytes, out proof);
 
-    internal static bool TryReadRefusal(ReadOnlySpan<byte> message, out HandshakeRejection? refusal)
+    internal static bool TryReadRejection(ReadOnlySpan<byte> message, out HandshakeRejection? rejection)
     {
-        refusal = null;
+        rejection = null;
         var reader = new Reader(message[(PrefixBytes + 1)..]);
         if (!reader.Byte(out var code) || !reader.UInt16(out var min) || !reader.UInt16(out var max)) return false;
         if (!reader.UInt16(out var length) || !reader.Bytes(length, out var text)) return false;
-        refusal = new HandshakeRejection((HandshakeRejectionCode)code, new PeerVersionRange(min, max), Encoding.UTF8.GetString(text));
+        rejection = new HandshakeRejection((HandshakeRejectionCode)code, new PeerVersionRange(min, max), Encoding.UTF8.GetString(text));
         return true;
     }
 
@@ -228,7 +228,7 @@ internal static class HandshakeCodec
         }
 
         /// <summary>Reads the trailing directory generation. Returns 0 if it is absent, as in earlier releases.</summary>
-        internal long AgeOrNone() => Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
+        internal long GenerationOrNone() => Bytes(sizeof(long), out var bytes) ? Math.Max(0, BinaryPrimitives.ReadInt64LittleEndian(bytes)) : 0;
 
         internal bool Versions(out PeerVersionRange versions)
         {

@@ -10,13 +10,13 @@ internal sealed record HandshakeIdentity(NodeId Node, Guid NodeUuid, Guid Incarn
 
 /// <summary>The dialler's first message. <c>Age</c> is its data directory's generation, or 0 from earlier releases, which do not send it.</summary>
 internal sealed record Hello(
-    PeerVersionRange Versions, PeerLane Lane, bool HasSecret, HandshakeIdentity Self, NodeId Expected, byte[] Nonce, long Age = 0);
+    PeerVersionRange Versions, PeerLane Lane, bool HasSecret, HandshakeIdentity Self, NodeId Expected, byte[] Nonce, long Generation = 0);
 
 /// <summary>
 /// The response to the hello: the negotiated version, the acceptor's identity, a nonce, and the highest directory generation seen from the dialler's
 /// earlier incarnations.
 /// </summary>
-internal sealed record Challenge(ushort Version, bool HasSecret, HandshakeIdentity Self, byte[] Nonce, long RememberedAge = 0);
+internal sealed record Challenge(ushort Version, bool HasSecret, HandshakeIdentity Self, byte[] Nonce, long LastSeenGeneration = 0);
 
 /// <summary>A message that rejects the handshake and gives the reason.</summary>
 internal sealed record HandshakeRejection(HandshakeRejectionCode Code, PeerVersionRange Versions, string Text);

@@ -20,7 +20,7 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
             if (message is not null)
             {
                 input.AdvanceTo(result.Buffer.GetPosition(message.Length));
-                return Judge(message, type);
+                return Validate(message, type);
             }
 
             input.AdvanceTo(result.Buffer.Start, result.Buffer.End);
@@ -36,9 +36,9 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         var arrived = (int)Math.Min(buffer.Length, prefix.Length);
         buffer.Slice(0, arrived).CopyTo(prefix);
         var magic = Math.Min(arrived, HandshakeCodec.Magic.Length);
-        if (!prefix[..magic].SequenceEqual(HandshakeCodec.Magic[..magic])) throw Foreign(prefix[..arrived]);
+        if (!prefix[..magic].SequenceEqual(HandshakeCodec.Magic[..magic])) throw WrongProtocol(prefix[..arrived]);
         if (arrived < prefix.Length) return null;
-        if (!HandshakeCodec.TryReadPrefix(prefix, out var bodyBytes)) throw Foreign(prefix);
+        if (!HandshakeCodec.TryReadPrefix(prefix, out var bodyBytes)) throw WrongProtocol(prefix);
         var length = HandshakeCodec.PrefixBytes + bodyBytes;
         if (buffer.Length < length) return null;
         var message = buffer.Slice(0, length).ToArray();
@@ -46,16 +46,16 @@ internal sealed class HandshakeStream(PipeReader input, IPeerOutput output)
         return message;
     }
 
-    private static byte[] Judge(byte[] message, byte type)
+    private static byte[] Validate(byte[] message, byte type)
     {
         var actual = HandshakeCodec.TypeOf(message);
         if (actual == type) return message;
-        if (actual == HandshakeCodec.RefusalType && HandshakeCodec.TryReadRefusal(message, out var refusal))
-            throw new HandshakeRejectedException(refusal!.Code, refusal.Text) { IsFromPeer = true };
+        if (actual == HandshakeCodec.RejectionType && HandshakeCodec.TryReadRejection(message, out var rejection))
+            throw new HandshakeRejectedException(rejection!.Code, rejection.Text) { IsFromPeer = true };
         throw new HandshakeRejectedException(HandshakeRejectionCode.Malformed, "a handshake message arrived out of order");
     }
 
-    private static HandshakeRejectedException Foreign(ReadOnlySpan<byte> start)
+    private static HandshakeRejectedException WrongProtocol(ReadOnlySpan<byte> start)
     {
         var what = ForeignProtocol.Recognise(start) switch
         {

@@ -23,24 +23,24 @@ internal sealed record HandshakeResult(
 /// <param name="self">This node's current identity.</param>
 /// <param name="versions">The protocol versions that this node supports.</param>
 /// <param name="secret">The shared secret; null for none.</param>
-/// <param name="ages">Detects rolled-back data directories; null disables the detection.</param>
-internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryGenerations? ages = null)
+/// <param name="generations">Detects rolled-back data directories; null disables the detection.</param>
+internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange versions, byte[]? secret, IDirectoryGenerations? generations = null)
 {
     /// <summary>Runs the dialler's side of the handshake.</summary>
     /// <exception cref="HandshakeRejectedException">Either side rejected the handshake.</exception>
     internal async Task<HandshakeResult> DialAsync(HandshakeStream stream, NodeId expected, PeerLane lane, CancellationToken cancellationToken)
     {
-        var age = ages?.Own ?? 0;
-        var hello = HandshakeCodec.Encode(new Hello(versions, lane, secret is not null, self, expected, NewNonce(), age));
+        var generation = generations?.LocalGeneration ?? 0;
+        var hello = HandshakeCodec.Encode(new Hello(versions, lane, secret is not null, self, expected, NewNonce(), generation));
         await stream.WriteAsync(hello, cancellationToken);
         var challengeBytes = await stream.ReadAsync(HandshakeCodec.ChallengeType, cancellationToken);
         if (!HandshakeCodec.TryReadChallenge(challengeBytes, out var challenge)) throw Malformed();
-        Judge(challenge!, expected);
+        Validate(challenge!, expected);
         var proof = SecretProof.OfDialler(secret, hello, challengeBytes);
         await stream.WriteAsync(HandshakeCodec.EncodeProof(proof), cancellationToken);
         var welcome = await stream.ReadAsync(HandshakeCodec.WelcomeType, cancellationToken);
         Require(welcome, SecretProof.OfAcceptor(secret, hello, challengeBytes, proof));
-        return Result(challenge!.Self, lane, challenge.Version, age, challenge.RememberedAge);
+        return Result(challenge!.Self, lane, challenge.Version, generation, challenge.LastSeenGeneration);
     }
 
     /// <summary>Runs the acceptor's side of the handshake. A rejection is reported to the dialler.</summary>
@@ -51,39 +51,39 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         {
             var helloBytes = await stream.ReadAsync(HandshakeCodec.HelloType, cancellationToken);
             if (!HandshakeCodec.TryReadHello(helloBytes, out var hello)) throw Malformed();
-            var version = Judge(hello!);
+            var version = Validate(hello!);
             var peer = hello!.Self.ToPeerIdentity();
-            var remembered = hello.Age == 0 ? 0 : ages?.HighestBefore(peer) ?? 0;
-            var challenge = HandshakeCodec.Encode(new Challenge(version, secret is not null, self, NewNonce(), remembered));
+            var lastSeen = hello.Generation == 0 ? 0 : generations?.HighestBefore(peer) ?? 0;
+            var challenge = HandshakeCodec.Encode(new Challenge(version, secret is not null, self, NewNonce(), lastSeen));
             await stream.WriteAsync(challenge, cancellationToken);
             var proof = SecretProof.OfDialler(secret, helloBytes, challenge);
             Require(await stream.ReadAsync(HandshakeCodec.ProofType, cancellationToken), proof);
 
             // Persist the generation before this incarnation's first Raft message, so that a later rollback of its directory is detected.
-            if (ages is not null && hello.Age > remembered) await ages.RememberAsync(peer, hello.Age);
+            if (generations is not null && hello.Generation > lastSeen) await generations.RecordPeerGenerationAsync(peer, hello.Generation);
             var own = SecretProof.OfAcceptor(secret, helloBytes, challenge, proof);
             await stream.WriteAsync(HandshakeCodec.EncodeWelcome(own), cancellationToken);
-            return Result(hello.Self, hello.Lane, version, hello.Age, remembered);
+            return Result(hello.Self, hello.Lane, version, hello.Generation, lastSeen);
         }
-        catch (HandshakeRejectedException refused) when (!refused.IsFromPeer)
+        catch (HandshakeRejectedException rejected) when (!rejected.IsFromPeer)
         {
-            await RefuseAsync(stream, refused, cancellationToken);
+            await RejectAsync(stream, rejected, cancellationToken);
             throw;
         }
     }
 
     /// <summary>Sends the rejection to the peer. The caller then closes the connection.</summary>
-    internal async Task RefuseAsync(HandshakeStream stream, HandshakeRejectedException refused, CancellationToken cancellationToken) =>
-        await stream.WriteAsync(HandshakeCodec.Encode(new HandshakeRejection(refused.Code, versions, refused.Message)), cancellationToken);
+    internal async Task RejectAsync(HandshakeStream stream, HandshakeRejectedException rejected, CancellationToken cancellationToken) =>
+        await stream.WriteAsync(HandshakeCodec.Encode(new HandshakeRejection(rejected.Code, versions, rejected.Message)), cancellationToken);
 
-    private HandshakeResult Result(HandshakeIdentity peer, PeerLane lane, ushort version, long age, long remembered)
+    private HandshakeResult Result(HandshakeIdentity peer, PeerLane lane, ushort version, long generation, long lastSeen)
     {
-        var wentBack = remembered > 0 && remembered >= age;
+        var wasRolledBack = lastSeen > 0 && lastSeen >= generation;
         return new HandshakeResult(
-            peer.ToPeerIdentity(), lane, version, wentBack || peer.ClusterId is null || self.ClusterId is null, self.ClusterId is null, wentBack ? remembered : 0);
+            peer.ToPeerIdentity(), lane, version, wasRolledBack || peer.ClusterId is null || self.ClusterId is null, self.ClusterId is null, wasRolledBack ? lastSeen : 0);
     }
 
-    private ushort Judge(Hello hello)
+    private ushort Validate(Hello hello)
     {
         var version = versions.Negotiate(hello.Versions);
         if (version == 0)
@@ -92,31 +92,31 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
                 $"node {self.Node} supports peer protocol versions {versions}, but node {hello.Self.Node} supports versions {hello.Versions}: upgrade the older broker, one release at a time"));
         }
 
-        JudgeIdentity(hello.Self);
+        ValidateIdentity(hello.Self);
         if (hello.Expected != self.Node)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
                 $"this address belongs to node {self.Node}, not node {hello.Expected}: correct the addresses of the brokers"));
         }
 
-        JudgeSecret(hello.HasSecret, hello.Self.Node);
+        ValidateSecret(hello.HasSecret, hello.Self.Node);
         return version;
     }
 
-    private void Judge(Challenge challenge, NodeId expected)
+    private void Validate(Challenge challenge, NodeId expected)
     {
         if (challenge.Version < versions.Min || challenge.Version > versions.Max) throw Malformed();
-        JudgeIdentity(challenge.Self);
+        ValidateIdentity(challenge.Self);
         if (challenge.Self.Node != expected)
         {
             throw new HandshakeRejectedException(HandshakeRejectionCode.WrongNode, Text(
                 $"expected node {expected} at this address, but found node {challenge.Self.Node}: correct the addresses of the brokers"));
         }
 
-        JudgeSecret(challenge.HasSecret, challenge.Self.Node);
+        ValidateSecret(challenge.HasSecret, challenge.Self.Node);
     }
 
-    private void JudgeIdentity(HandshakeIdentity peer)
+    private void ValidateIdentity(HandshakeIdentity peer)
     {
         if (peer.Node == self.Node || peer.NodeUuid == self.NodeUuid)
         {
@@ -132,7 +132,7 @@ internal sealed class PeerHandshake(HandshakeIdentity self, PeerVersionRange ver
         }
     }
 
-    private void JudgeSecret(bool hasSecret, NodeId peer)
+    private void ValidateSecret(bool hasSecret, NodeId peer)
     {
         if (hasSecret == secret is not null) return;
         throw new HandshakeRejectedException(HandshakeRejectionCode.Secret, Text(

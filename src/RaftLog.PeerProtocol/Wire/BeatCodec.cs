@@ -36,7 +36,7 @@ internal sealed class BeatCodec
     private const byte NonceBit = 8;
 
     private readonly List<Guid> _uuids = [];
-    private readonly Dictionary<Guid, int> _places = [];
+    private readonly Dictionary<Guid, int> _uuidIndexes = [];
     private readonly List<int> _columns = [];
     private Beat[] _rows = [];
     private Guid[] _table = [];
@@ -91,25 +91,25 @@ internal sealed class BeatCodec
         var columns = CollectionsMarshal.AsSpan(_columns);
         for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[3 * i]);
         var before = 0L;
-        foreach (ref readonly var row in rows) WriteDifference(buffer, row.Group.Partition, ref before);
+        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Group.Partition, ref before);
         for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[(3 * i) + 1]);
         for (var i = 0; i < rows.Length; i++) buffer.WriteUnsigned((uint)columns[(3 * i) + 2]);
         before = 0;
-        foreach (ref readonly var row in rows) WriteDifference(buffer, row.Term, ref before);
+        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Term, ref before);
         before = 0;
-        foreach (ref readonly var row in rows) WriteDifference(buffer, row.LastIndex, ref before);
+        foreach (ref readonly var row in rows) WriteDelta(buffer, row.LastIndex, ref before);
         foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.LastIndex - row.MatchIndex));
         foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.MatchIndex - row.AckableIndex));
         foreach (ref readonly var row in rows) buffer.WriteSigned(unchecked(row.LastIndex - row.CommitIndex));
         before = 0;
-        foreach (ref readonly var row in rows) WriteDifference(buffer, row.Sequence, ref before);
+        foreach (ref readonly var row in rows) WriteDelta(buffer, row.Sequence, ref before);
         foreach (ref readonly var row in rows)
         {
             if (row.SuspectNonce != 0) buffer.WriteSigned(row.SuspectNonce);
         }
     }
 
-    private static void WriteDifference(FrameBuffer buffer, long value, ref long before)
+    private static void WriteDelta(FrameBuffer buffer, long value, ref long before)
     {
         buffer.WriteSigned(unchecked(value - before));
         before = value;
@@ -119,24 +119,24 @@ internal sealed class BeatCodec
     private void Tabulate(ReadOnlySpan<Beat> rows)
     {
         _uuids.Clear();
-        _places.Clear();
+        _uuidIndexes.Clear();
         _columns.Clear();
         Guid topic = default, from = default, to = default;
-        int topicPlace = -1, fromPlace = -1, toPlace = -1;
+        int topicIndex = -1, fromIndex = -1, toIndex = -1;
         foreach (ref readonly var row in rows)
         {
-            if (topicPlace < 0 || row.Group.TopicId != topic) topicPlace = PlaceOf(topic = row.Group.TopicId);
-            if (fromPlace < 0 || row.FromReplica != from) fromPlace = PlaceOf(from = row.FromReplica);
-            if (toPlace < 0 || row.ToReplica != to) toPlace = PlaceOf(to = row.ToReplica);
-            _columns.Add(topicPlace);
-            _columns.Add(fromPlace);
-            _columns.Add(toPlace);
+            if (topicIndex < 0 || row.Group.TopicId != topic) topicIndex = UuidIndexOf(topic = row.Group.TopicId);
+            if (fromIndex < 0 || row.FromReplica != from) fromIndex = UuidIndexOf(from = row.FromReplica);
+            if (toIndex < 0 || row.ToReplica != to) toIndex = UuidIndexOf(to = row.ToReplica);
+            _columns.Add(topicIndex);
+            _columns.Add(fromIndex);
+            _columns.Add(toIndex);
         }
     }
 
-    private int PlaceOf(Guid uuid)
+    private int UuidIndexOf(Guid uuid)
     {
-        ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_places, uuid, out var isThere);
+        ref var place = ref CollectionsMarshal.GetValueRefOrAddDefault(_uuidIndexes, uuid, out var isThere);
         if (isThere) return place;
         place = _uuids.Count;
         _uuids.Add(uuid);
@@ -156,25 +156,25 @@ internal sealed class BeatCodec
 
         foreach (ref var row in rows)
         {
-            if (!TryPlace(ref reader, uuids, out var topic)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out var topic)) return false;
             row.Group = new RaftGroupId(topic, 0);
         }
 
         var before = 0L;
         foreach (ref var row in rows)
         {
-            if (!TryDifference(ref reader, ref before) || before != (int)before) return false;
+            if (!TryReadDelta(ref reader, ref before) || before != (int)before) return false;
             row.Group = new RaftGroupId(row.Group.TopicId, (int)before);
         }
 
         foreach (ref var row in rows)
         {
-            if (!TryPlace(ref reader, uuids, out row.FromReplica)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out row.FromReplica)) return false;
         }
 
         foreach (ref var row in rows)
         {
-            if (!TryPlace(ref reader, uuids, out row.ToReplica)) return false;
+            if (!TryReadUuidIndex(ref reader, uuids, out row.ToReplica)) return false;
         }
 
         return true;
@@ -185,14 +185,14 @@ internal sealed class BeatCodec
         var before = 0L;
         foreach (ref var row in rows)
         {
-            if (!TryDifference(ref reader, ref before) || before != (int)before) return false;
+            if (!TryReadDelta(ref reader, ref before) || before != (int)before) return false;
             row.Term = (int)before;
         }
 
         before = 0;
         foreach (ref var row in rows)
         {
-            if (!TryDifference(ref reader, ref before)) return false;
+            if (!TryReadDelta(ref reader, ref before)) return false;
             row.LastIndex = before;
         }
 
@@ -217,7 +217,7 @@ internal sealed class BeatCodec
         before = 0;
         foreach (ref var row in rows)
         {
-            if (!TryDifference(ref reader, ref before)) return false;
+            if (!TryReadDelta(ref reader, ref before)) return false;
             row.Sequence = before;
         }
 
@@ -230,7 +230,7 @@ internal sealed class BeatCodec
         return true;
     }
 
-    private static bool TryPlace(ref BodyReader reader, ReadOnlySpan<Guid> uuids, out Guid uuid)
+    private static bool TryReadUuidIndex(ref BodyReader reader, ReadOnlySpan<Guid> uuids, out Guid uuid)
     {
         uuid = default;
         if (!reader.TryLength(out var place) || place >= uuids.Length) return false;
@@ -238,7 +238,7 @@ internal sealed class BeatCodec
         return true;
     }
 
-    private static bool TryDifference(ref BodyReader reader, ref long value)
+    private static bool TryReadDelta(ref BodyReader reader, ref long value)
     {
         var isRead = reader.TrySigned(out var difference);
         value = unchecked(value + difference);

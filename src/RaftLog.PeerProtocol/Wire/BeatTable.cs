@@ -10,7 +10,7 @@ internal sealed class BeatTable
     private const int ScanRowsMax = 16;
 
     private readonly List<Beat> _rows = [];
-    private readonly Dictionary<(RaftGroupId Group, BeatKind Kind), int> _places = [];
+    private readonly Dictionary<(RaftGroupId Group, BeatKind Kind), int> _rowIndexes = [];
 
     internal int Count => _rows.Count;
 
@@ -32,20 +32,20 @@ internal sealed class BeatTable
 
         _rows.Add(beat);
         if (_rows.Count == ScanRowsMax) Index();
-        else if (_rows.Count > ScanRowsMax) _places[(beat.Group, beat.Kind)] = _rows.Count - 1;
+        else if (_rows.Count > ScanRowsMax) _rowIndexes[(beat.Group, beat.Kind)] = _rows.Count - 1;
         return true;
     }
 
     internal void Clear()
     {
         _rows.Clear();
-        _places.Clear();
+        _rowIndexes.Clear();
     }
 
     /// <summary>The latest row of the same group and kind, or -1.</summary>
     private int Find(in Beat beat)
     {
-        if (_rows.Count >= ScanRowsMax) return _places.GetValueOrDefault((beat.Group, beat.Kind), -1);
+        if (_rows.Count >= ScanRowsMax) return _rowIndexes.GetValueOrDefault((beat.Group, beat.Kind), -1);
         var rows = CollectionsMarshal.AsSpan(_rows);
         for (var i = rows.Length - 1; i >= 0; i--)
         {
@@ -57,6 +57,6 @@ internal sealed class BeatTable
 
     private void Index()
     {
-        for (var i = 0; i < _rows.Count; i++) _places[(_rows[i].Group, _rows[i].Kind)] = i;
+        for (var i = 0; i < _rows.Count; i++) _rowIndexes[(_rows[i].Group, _rows[i].Kind)] = i;
     }
 }

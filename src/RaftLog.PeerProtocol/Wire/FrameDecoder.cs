@@ -34,7 +34,7 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
             case FrameType.Appends: return TryAppends(ref reader, sink);
             case FrameType.Beats: return TryBeats(ref reader, sink);
             case FrameType.NodeHeartbeat: return TryNodeHeartbeat(ref reader, sink);
-            case FrameType.Sleep: return TrySleep(ref reader, sink);
+            case FrameType.Sleep: return TryQuiesce(ref reader, sink);
             case FrameType.Ping:
                 if (!reader.TryUInt64(out var ping)) return false;
                 sink.OnPing(ping);
@@ -99,11 +99,11 @@ internal sealed class FrameDecoder(NodeId from, NodeId to, PayloadPool pool)
         return true;
     }
 
-    private static bool TrySleep(ref BodyReader reader, IFrameSink sink)
+    private static bool TryQuiesce(ref BodyReader reader, IFrameSink sink)
     {
         if (!reader.TryByte(out var step) || !reader.TryGuid(out var topic) || !reader.TryInt32(out var partition)) return false;
         if (!reader.TryInt32(out var term) || !reader.TryUInt64(out var lastIndex)) return false;
-        sink.OnSleep((QuiesceStep)step, new SleepTie(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex)));
+        sink.OnQuiesce((QuiesceStep)step, new SleepTie(new RaftGroupId(topic, partition), new Term(term), new LogIndex((long)lastIndex)));
         return true;
     }
 

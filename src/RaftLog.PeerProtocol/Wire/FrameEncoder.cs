@@ -14,7 +14,7 @@ internal static class FrameEncoder
         buffer.Close();
     }
 
-    internal static void WriteSleep(FrameBuffer buffer, QuiesceStep step, in SleepTie tie)
+    internal static void WriteQuiesce(FrameBuffer buffer, QuiesceStep step, in SleepTie tie)
     {
         Begin(buffer, FrameType.Sleep);
         buffer.WriteByte((byte)step);

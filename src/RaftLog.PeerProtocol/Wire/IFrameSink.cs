@@ -14,7 +14,7 @@ internal interface IFrameSink
     void OnNodeHeartbeat(SleepDigest digest);
 
     /// <summary>Handles one step of the quiescence protocol.</summary>
-    void OnSleep(QuiesceStep step, in SleepTie tie);
+    void OnQuiesce(QuiesceStep step, in SleepTie tie);
 
     /// <summary>Handles a ping, which requires a pong.</summary>
     void OnPing(ulong number);

@@ -24,15 +24,15 @@ internal sealed unsafe class BorrowedStream(ReadOnlyMemory<byte> tail) : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Attaches <paramref name="length"/> bytes, which must stay pinned until <see cref="TakeBack"/>.</summary>
-    public void Lend(byte* start, int length)
+    /// <summary>Attaches <paramref name="length"/> bytes, which must stay pinned until <see cref="Detach"/>.</summary>
+    public void Attach(byte* start, int length)
     {
         _start = start;
         _length = length;
     }
 
     /// <summary>Detaches the bytes.</summary>
-    public void TakeBack()
+    public void Detach()
     {
         _start = null;
         _length = 0;

@@ -66,5 +66,5 @@ internal abstract class Decompressor(int outputBytesMax) : IDisposable
     protected const int Invalid = -1;
 
     /// <summary>Returned by <see cref="ReadSome"/> when the block's declared size exceeds the limit.</summary>
-    protected const int BeyondCap = int.MaxValue;
+    protected const int LimitExceeded = int.MaxValue;
 }

@@ -32,7 +32,7 @@ internal static class Lz4Framing
     private const byte HasContentChecksum = 0b0000_0100;
 
     /// <summary>True if <paramref name="source"/> is exactly one frame that the Java client can read. Block contents are not checked.</summary>
-    public static bool IsReadByAll(ReadOnlySpan<byte> source)
+    public static bool IsJavaCompatible(ReadOnlySpan<byte> source)
     {
         if (!TryReadHeader(source, out var headerBytes, out var blockBytesMax)) return false;
         var flags = source[FlagsAt];

@@ -12,7 +12,7 @@ internal static class SnappyBlock
     /// Returns false if a block in <paramref name="source"/> (raw or xerial-framed) does not match its declared length. Other errors are left to the
     /// decoder.
     /// </summary>
-    public static bool IsReadByAll(ReadOnlySpan<byte> source)
+    public static bool IsJavaCompatible(ReadOnlySpan<byte> source)
     {
         if (!source.StartsWith(XerialFraming.Magic)) return IsWhole(source);
         while (source.Length >= sizeof(int))

@@ -77,7 +77,7 @@ internal sealed class SnappyDecompressor(int outputBytesMax) : Decompressor(outp
         if (block.IsEmpty) return 0;
         var length = Snappy.GetUncompressedLength(block);
         if (length < 0 || length > (long)block.Length * ExpansionMax) return Invalid;
-        if (length > Remaining) return BeyondCap;
+        if (length > Remaining) return LimitExceeded;
         if (_block is null || _block.Length < length)
         {
             Dispose();

@@ -17,21 +17,21 @@ internal abstract class StreamDecompressor(int outputBytesMax, ReadOnlyMemory<by
     {
         fixed (byte* start = source)
         {
-            _input.Lend(start, source.Length);
+            _input.Attach(start, source.Length);
             try
             {
                 _output ??= Open(_input);
-                return ReadOn(_output, destination);
+                return ReadAcrossFrames(_output, destination);
             }
             finally
             {
-                _input.TakeBack();
+                _input.Detach();
             }
         }
     }
 
     /// <summary>K4os returns 0 for an empty LZ4 frame even if more frames follow. So 0 means end of data only if no input was consumed.</summary>
-    private int ReadOn(Stream output, Span<byte> destination)
+    private int ReadAcrossFrames(Stream output, Span<byte> destination)
     {
         while (true)
         {

@@ -17,13 +17,13 @@ public sealed class Cleaner : IIoJob
     private const int BackoffSecondsMax = 512;
 
     /// <summary>A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.</summary>
-    private const double NapSecondsMax = 1;
+    private const double ThrottleSecondsMax = 1;
 
     private readonly ReplicationEnvironment _environment;
     private readonly Func<IEnumerable<Partition>> _partitions;
     private readonly ILogger _logger;
     private volatile CleanerOptions _options;
-    private long _lastLook;
+    private long _lastCheck;
 
     // Guards the next three fields. Held only briefly.
     private readonly Lock _queueLock = new();
@@ -37,16 +37,16 @@ public sealed class Cleaner : IIoJob
     // A weak reference, so that an idle cleaner's memory is reclaimed and two maps never coexist.
     private WeakReference<KeyMap>? _keys;
     private Work? _work;
-    private ITimer? _nap;
-    private double _bytesOwed;
-    private long _lastPayment;
+    private ITimer? _throttleTimer;
+    private double _throttleDebtBytes;
+    private long _lastThrottleUpdate;
     private bool _isStopped;
 
     internal Cleaner(ReplicationEnvironment environment, Func<IEnumerable<Partition>> partitions, ILogger logger)
     {
         (_environment, _partitions, _logger, _options) = (environment, partitions, logger, environment.Options.Cleaner);
-        _lastLook = Calendar.GetTimestamp();
-        _lastPayment = environment.Time.GetTimestamp();
+        _lastCheck = Calendar.GetTimestamp();
+        _lastThrottleUpdate = environment.Time.GetTimestamp();
     }
 
     /// <summary>The cleaner's resource limits. A new key map size applies to the next pass; other changes apply immediately.</summary>
@@ -62,17 +62,17 @@ public sealed class Cleaner : IIoJob
     private TimeProvider Calendar => _environment.Calendar ?? _environment.Time;
 
     /// <summary>Makes the local leaders run their periodic check for compaction work now.</summary>
-    public void LookNow() => Look(mayOrder: true);
+    public void CheckNow() => CheckPartitions(mayOrder: true);
 
     void IIoJob.Run()
     {
         lock (_stepLock)
         {
-            if (_isStopped || TryNap()) return;
+            if (_isStopped || TryThrottle()) return;
             if (_options.IsPaused) EndWork();
             var next = _work?.Owner;
             if (next is null && !TryTakeNext(out next)) return;
-            if (!_options.IsPaused) StepOrGiveUp(next);
+            if (!_options.IsPaused) StepOrFail(next);
         }
 
         Schedule();
@@ -81,9 +81,9 @@ public sealed class Cleaner : IIoJob
     /// <summary>Called in each <see cref="MaintenanceScheduler"/> round.</summary>
     internal void RunMaintenance()
     {
-        var isDue = Calendar.GetElapsedTime(_lastLook) >= _options.Interval;
-        if (isDue) _lastLook = Calendar.GetTimestamp();
-        Look(isDue);
+        var isDue = Calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
+        if (isDue) _lastCheck = Calendar.GetTimestamp();
+        CheckPartitions(isDue);
     }
 
     /// <summary>Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.</summary>
@@ -105,14 +105,14 @@ public sealed class Cleaner : IIoJob
         lock (_stepLock)
         {
             _isStopped = true;
-            _nap?.Dispose();
+            _throttleTimer?.Dispose();
             EndWork();
         }
     }
 
-    private void Look(bool mayOrder)
+    private void CheckPartitions(bool mayOrder)
     {
-        foreach (var partition in _partitions()) partition.Compaction.Look(mayOrder);
+        foreach (var partition in _partitions()) partition.Compaction.Check(mayOrder);
     }
 
     private void Schedule()
@@ -132,20 +132,20 @@ public sealed class Cleaner : IIoJob
     }
 
     /// <summary>Returns true if the I/O rate limit is exceeded. A timer then resumes the pass.</summary>
-    private bool TryNap()
+    private bool TryThrottle()
     {
         var (time, rate) = (_environment.Time, _options.BytesPerSecond);
         var now = time.GetTimestamp();
-        _bytesOwed = Math.Max(0, _bytesOwed - (time.GetElapsedTime(_lastPayment, now).TotalSeconds * rate));
-        _lastPayment = now;
-        var nap = TimeSpan.FromSeconds(Math.Min(_bytesOwed / rate, NapSecondsMax));
-        if (nap.TotalMilliseconds < 1) return false;
-        _nap?.Dispose();
-        _nap = time.CreateTimer(_ => Schedule(), null, nap, Timeout.InfiniteTimeSpan);
+        _throttleDebtBytes = Math.Max(0, _throttleDebtBytes - (time.GetElapsedTime(_lastThrottleUpdate, now).TotalSeconds * rate));
+        _lastThrottleUpdate = now;
+        var delay = TimeSpan.FromSeconds(Math.Min(_throttleDebtBytes / rate, ThrottleSecondsMax));
+        if (delay.TotalMilliseconds < 1) return false;
+        _throttleTimer?.Dispose();
+        _throttleTimer = time.CreateTimer(_ => Schedule(), null, delay, Timeout.InfiniteTimeSpan);
         return true;
     }
 
-    private void StepOrGiveUp(PartitionCompaction owner)
+    private void StepOrFail(PartitionCompaction owner)
     {
         try
         {
@@ -154,26 +154,26 @@ public sealed class Cleaner : IIoJob
         }
         catch (LogCorruptException e)
         {
-            owner.Partition.Replica.DamageFound(e.Damage);
-            GiveUp(owner, e.Message);
+            owner.Partition.Replica.ReportCorruption(e.Corruption);
+            FailPass(owner, e.Message);
         }
         catch (StorageFailedException e)
         {
-            GiveUp(owner, e.Message);
+            FailPass(owner, e.Message);
         }
 #pragma warning disable CA1031 // A failure in one log must not prevent compaction of the others.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             Log.CompactionBroke(_logger, owner.Partition.Name, e);
-            GiveUp(owner, e.Message);
+            FailPass(owner, e.Message);
         }
     }
 
     private Work? Begin(PartitionCompaction owner)
     {
         var (failures, failedAt) = owner.Failures;
-        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < PauseAfter(failures))) return null;
+        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < BackoffAfter(failures))) return null;
         var began = _environment.Time.GetTimestamp();
         if (_keys is null || !_keys.TryGetTarget(out var keys)) _keys = new WeakReference<KeyMap>(keys = new KeyMap());
         return owner.BeginPass(keys, _options.KeyMapBytes) is { } pass ? new Work(owner, pass, keys.Bytes, began) : null;
@@ -183,13 +183,13 @@ public sealed class Cleaner : IIoJob
     {
         var before = work.Pass.BytesRead + work.Pass.BytesWritten;
         var status = work.Pass.Step((int)Math.Clamp(_options.BytesPerSecond, 1, _options.StepBytes));
-        _bytesOwed += work.Pass.BytesRead + work.Pass.BytesWritten - before;
+        _throttleDebtBytes += work.Pass.BytesRead + work.Pass.BytesWritten - before;
         switch (status)
         {
             case RewriteStatus.More: break;
             case RewriteStatus.Done: Finish(work); break;
-            case RewriteStatus.Overtaken: EndWork(); break;
-            case RewriteStatus.NoRoom: GiveUp(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"); break;
+            case RewriteStatus.LogChanged: EndWork(); break;
+            case RewriteStatus.NoSpace: FailPass(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"); break;
             default: throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");
         }
     }
@@ -206,16 +206,16 @@ public sealed class Cleaner : IIoJob
         owner.Failures = default;
     }
 
-    private void GiveUp(PartitionCompaction owner, string reason)
+    private void FailPass(PartitionCompaction owner, string reason)
     {
         EndWork();
 
         // Missing files are not a failure if the replica was deleted during the pass.
-        if (owner.Partition.Status.Health == PartitionHealth.Closed) return;
+        if (owner.Partition.Status.Health == ReplicaHealth.Closed) return;
         owner.Failures = (owner.Failures.Count + 1, _environment.Time.GetTimestamp());
         _environment.Observer?.CompactionFailed();
-        var pause = PauseAfter(owner.Failures.Count);
-        Log.CompactionFailed(_logger, owner.Partition.Name, pause, reason);
+        var backoff = BackoffAfter(owner.Failures.Count);
+        Log.CompactionFailed(_logger, owner.Partition.Name, backoff, reason);
     }
 
     private void EndWork()
@@ -225,7 +225,7 @@ public sealed class Cleaner : IIoJob
         pass?.Dispose();
     }
 
-    private static TimeSpan PauseAfter(int failures) => ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
+    private static TimeSpan BackoffAfter(int failures) => ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
 
     private sealed record Work(PartitionCompaction Owner, CompactionPass Pass, long KeyMapBytes, long Began);
 }

@@ -45,7 +45,7 @@ internal sealed class CompactionFilter : IRecordSelector
     /// <summary>Transactional records in these ranges may have been aborted, so they supersede nothing.</summary>
     internal UndecidedRange[] Undecided { get; init; } = [];
 
-    /// <summary>False once <see cref="Learn"/> has declined an entry.</summary>
+    /// <summary>False once <see cref="IndexEntry"/> has declined an entry.</summary>
     internal bool WantsMore { get; private set; } = true;
 
     /// <summary>The exclusive end of the entries to filter.</summary>
@@ -69,17 +69,17 @@ internal sealed class CompactionFilter : IRecordSelector
     private bool HasUnknownRecords => _hasSkipped || Undecided.Length > 0;
 
     /// <summary>Adds the keys of the next entry to the map. Returns false at the end of the order's range, or if the map is full.</summary>
-    internal bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
+    internal bool IndexEntry(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (entry.BaseOffset >= _end) return WantsMore = false;
         EndIndex = entry.LastIndex + 1;
-        if (entry.Kind == EntryKind.Data && !TryLearn(payload)) return WantsMore = false;
+        if (entry.Kind == EntryKind.Data && !TryIndexKeys(payload)) return WantsMore = false;
         _nextIndex = EndIndex;
         return true;
     }
 
-    /// <summary>Replaces <see cref="Learn"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.</summary>
-    internal bool LearnCorrupt(LogCorruption range)
+    /// <summary>Replaces <see cref="IndexEntry"/> for a corrupt range. Its keys are unknown, so it supersedes nothing.</summary>
+    internal bool IndexCorruptRange(LogCorruption range)
     {
         if (range.Offset >= _end) return WantsMore = false;
         (_hasSkipped, EndIndex, _nextIndex) = (true, range.NextIndex, range.NextIndex);
@@ -89,25 +89,25 @@ internal sealed class CompactionFilter : IRecordSelector
     /// <summary>Records that a corrupt segment is left unfiltered.</summary>
     internal void SkipSegment() => _hasSkipped = true;
 
-    /// <summary>Must be called between the last <see cref="Learn"/> and the first <see cref="Judge"/>.</summary>
-    internal void EndLearning() => _keys.Complete();
+    /// <summary>Must be called between the last <see cref="IndexEntry"/> and the first <see cref="FilterEntry"/>.</summary>
+    internal void EndIndexing() => _keys.Complete();
 
     /// <summary>Decides whether to keep, drop or replace the next batch or command.</summary>
-    internal EntryAction Judge(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement)
+    internal EntryAction FilterEntry(in LogEntry entry, ReadOnlySpan<byte> payload, out ReadOnlySpan<byte> replacement)
     {
         replacement = default;
         if (entry.BaseOffset >= _end) return EntryAction.Keep;
 
         // An order is stored after the range it covers, so any order found here is obsolete.
-        if (entry.Kind != EntryKind.Data) return CompactionOrder.IsOne(payload) ? EntryAction.Drop : EntryAction.Keep;
+        if (entry.Kind != EntryKind.Data) return CompactionOrder.IsCompactionOrder(payload) ? EntryAction.Drop : EntryAction.Keep;
 
         var header = new RecordBatchHeader(payload);
-        var verdict = header.IsControl ? JudgeMarker(header) : JudgeRecords(payload, out replacement);
-        if (verdict == EntryAction.Keep) return verdict;
-        var isDropped = verdict == EntryAction.Drop;
+        var action = header.IsControl ? FilterMarker(header) : FilterRecords(payload, out replacement);
+        if (action == EntryAction.Keep) return action;
+        var isDropped = action == EntryAction.Drop;
         RecordsRemoved += header.RecordsCount - (isDropped ? 0 : new RecordBatchHeader(replacement).RecordsCount);
         BytesRemoved += payload.Length - (isDropped ? 0 : replacement.Length);
-        return verdict;
+        return action;
     }
 
     bool IRecordSelector.Keeps(Offset offset, scoped in RecordView record)
@@ -117,7 +117,7 @@ internal sealed class CompactionFilter : IRecordSelector
         return !_keys.IsSuperseded(record.Key.Span, offset) && !(record.Value.IsNull && Expires(offset));
     }
 
-    private bool TryLearn(ReadOnlySpan<byte> batch)
+    private bool TryIndexKeys(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
         if (header.IsControl || IsAborted(header) || IsUndecided(header)) return true;
@@ -136,12 +136,12 @@ internal sealed class CompactionFilter : IRecordSelector
         return true;
     }
 
-    private EntryAction JudgeMarker(RecordBatchHeader header) =>
-        _awaitingMarker.Remove(header.ProducerId) || HasUnknownRecords || _order.Remembers(header.BaseOffset) || !Expires(header.BaseOffset)
+    private EntryAction FilterMarker(RecordBatchHeader header) =>
+        _awaitingMarker.Remove(header.ProducerId) || HasUnknownRecords || _order.RetainsBatch(header.BaseOffset) || !Expires(header.BaseOffset)
             ? EntryAction.Keep
             : EntryAction.Drop;
 
-    private EntryAction JudgeRecords(ReadOnlySpan<byte> batch, out ReadOnlySpan<byte> replacement)
+    private EntryAction FilterRecords(ReadOnlySpan<byte> batch, out ReadOnlySpan<byte> replacement)
     {
         replacement = default;
         var header = new RecordBatchHeader(batch);
@@ -156,7 +156,7 @@ internal sealed class CompactionFilter : IRecordSelector
         }
 
         // A replica that is refilled from this log restores producer sequence numbers from these headers.
-        if (!_order.Remembers(header.BaseOffset)) return EntryAction.Drop;
+        if (!_order.RetainsBatch(header.BaseOffset)) return EntryAction.Drop;
         if (header.RecordsCount == 0) return EntryAction.Keep;
         replacement = _filter.Empty(batch);
         return EntryAction.Replace;

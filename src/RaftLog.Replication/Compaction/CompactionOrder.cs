@@ -19,8 +19,8 @@ namespace RaftLog.Replication.Compaction;
 /// </param>
 /// <param name="Horizon">The offset below which tombstones and markers are also removed.</param>
 /// <param name="Marks">The future positions of the horizon, ascending.</param>
-/// <param name="Remembered">The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.</param>
-internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArray<CleanMark> Marks, ImmutableArray<Offset> Remembered)
+/// <param name="RetainedBatchOffsets">The base offsets of the batches that the producer state refers to, ascending. Their headers are kept.</param>
+internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArray<CleanMark> Marks, ImmutableArray<Offset> RetainedBatchOffsets)
 {
     internal const byte Type = 2;
     private const byte Version = 1;
@@ -29,51 +29,51 @@ internal sealed record CompactionOrder(Offset End, Offset Horizon, ImmutableArra
     internal static CompactionOrder None { get; } = new(Offset.Zero, Offset.Zero, [], []);
 
     /// <summary>True if the partition command is a compaction order.</summary>
-    internal static bool IsOne(ReadOnlySpan<byte> command) => command is [Type, ..];
+    internal static bool IsCompactionOrder(ReadOnlySpan<byte> command) => command is [Type, ..];
 
     /// <exception cref="InvalidDataException">A later version of RaftLog wrote the command. The replica stops rather than skip it.</exception>
     internal static CompactionOrder Read(ReadOnlySpan<byte> command)
     {
         if (command is not [Type, Version, .. var rest]) throw Unreadable();
-        var (end, horizon) = (new Offset(Take(ref rest)), new Offset(Take(ref rest)));
-        var marks = new CleanMark[TakeCount(ref rest)];
-        for (var i = 0; i < marks.Length; i++) marks[i] = new CleanMark(new Offset(Take(ref rest)), Take(ref rest));
-        var remembered = new Offset[TakeCount(ref rest)];
+        var (end, horizon) = (new Offset(ReadVarLong(ref rest)), new Offset(ReadVarLong(ref rest)));
+        var marks = new CleanMark[ReadCount(ref rest)];
+        for (var i = 0; i < marks.Length; i++) marks[i] = new CleanMark(new Offset(ReadVarLong(ref rest)), ReadVarLong(ref rest));
+        var retained = new Offset[ReadCount(ref rest)];
         var previous = Offset.Zero;
-        for (var i = 0; i < remembered.Length; i++) remembered[i] = previous += Take(ref rest);
-        return rest.IsEmpty && horizon <= end ? new CompactionOrder(end, horizon, [.. marks], [.. remembered]) : throw Unreadable();
+        for (var i = 0; i < retained.Length; i++) retained[i] = previous += ReadVarLong(ref rest);
+        return rest.IsEmpty && horizon <= end ? new CompactionOrder(end, horizon, [.. marks], [.. retained]) : throw Unreadable();
     }
 
     internal byte[] ToBytes()
     {
         var output = new ArrayBufferWriter<byte>();
         output.Write([Type, Version]);
-        Put(End.Value);
-        Put(Horizon.Value);
-        Put(Marks.Length);
+        WriteVarLong(End.Value);
+        WriteVarLong(Horizon.Value);
+        WriteVarLong(Marks.Length);
         foreach (var mark in Marks)
         {
-            Put(mark.End.Value);
-            Put(mark.TimeMs);
+            WriteVarLong(mark.End.Value);
+            WriteVarLong(mark.TimeMs);
         }
 
-        Put(Remembered.Length);
-        for (var i = 0; i < Remembered.Length; i++) Put(Remembered[i] - (i == 0 ? Offset.Zero : Remembered[i - 1]));
+        WriteVarLong(RetainedBatchOffsets.Length);
+        for (var i = 0; i < RetainedBatchOffsets.Length; i++) WriteVarLong(RetainedBatchOffsets[i] - (i == 0 ? Offset.Zero : RetainedBatchOffsets[i - 1]));
         return output.WrittenSpan.ToArray();
 
-        void Put(long number) => output.Advance(VarInt.WriteInt64(output.GetSpan(VarInt.Int64BytesMax), number));
+        void WriteVarLong(long number) => output.Advance(VarInt.WriteInt64(output.GetSpan(VarInt.Int64BytesMax), number));
     }
 
-    internal bool Remembers(Offset baseOffset) => Remembered.AsSpan().BinarySearch(baseOffset) >= 0;
+    internal bool RetainsBatch(Offset baseOffset) => RetainedBatchOffsets.AsSpan().BinarySearch(baseOffset) >= 0;
 
-    private static long Take(ref ReadOnlySpan<byte> input)
+    private static long ReadVarLong(ref ReadOnlySpan<byte> input)
     {
         if (VarInt.ReadInt64(input, out var number, out var length) != OperationStatus.Done) throw Unreadable();
         input = input[length..];
         return number;
     }
 
-    private static int TakeCount(ref ReadOnlySpan<byte> input) => Take(ref input) is >= 0 and var count && count <= input.Length ? (int)count : throw Unreadable();
+    private static int ReadCount(ref ReadOnlySpan<byte> input) => ReadVarLong(ref input) is >= 0 and var count && count <= input.Length ? (int)count : throw Unreadable();
 
     private static InvalidDataException Unreadable() => new("Unsupported compaction order: it was written by an unknown version of RaftLog.");
 }

@@ -8,9 +8,9 @@ internal sealed class CompactionOrders
     private readonly Queue<(LogIndex Index, CompactionOrder Order)> _uncommitted = new();
 
     /// <summary>The last committed order.</summary>
-    internal CompactionOrder InForce { get; private set; } = CompactionOrder.None;
+    internal CompactionOrder LastCommitted { get; private set; } = CompactionOrder.None;
 
-    /// <summary>True if an uncommitted order follows <see cref="InForce"/>.</summary>
+    /// <summary>True if an uncommitted order follows <see cref="LastCommitted"/>.</summary>
     internal bool HasUncommitted => _uncommitted.Count > 0;
 
     /// <summary>The last appended order, serialized for snapshots; empty if there is none.</summary>
@@ -35,7 +35,7 @@ internal sealed class CompactionOrders
 
     internal void Committed(LogIndex index)
     {
-        while (_uncommitted.TryPeek(out var next) && next.Index <= index) InForce = _uncommitted.Dequeue().Order;
+        while (_uncommitted.TryPeek(out var next) && next.Index <= index) LastCommitted = _uncommitted.Dequeue().Order;
     }
 
     /// <summary>Resets the state before the log is replayed. The committed order is kept.</summary>

@@ -15,11 +15,11 @@ internal sealed class CompactionPass(PartitionLog log, CompactionFilter filter, 
 {
     private LogIndex _next = filter.EndIndex;
     private LogRewrite? _rewrite;
-    private long _bytesLearned;
+    private long _bytesIndexed;
 
     internal CompactionFilter Filter => filter;
 
-    internal long BytesRead => _bytesLearned + (_rewrite?.BytesRead ?? 0);
+    internal long BytesRead => _bytesIndexed + (_rewrite?.BytesRead ?? 0);
 
     internal long BytesWritten => _rewrite?.BytesWritten ?? 0;
 
@@ -31,33 +31,33 @@ internal sealed class CompactionPass(PartitionLog log, CompactionFilter filter, 
         if (_rewrite is not null)
         {
             var status = _rewrite.Step(bytesMax);
-            if (status == RewriteStatus.Done) log.Rewriter.SaveNote(filter.Outcome.Complete.ToBytes(), generation);
+            if (status == RewriteStatus.Done) log.Rewriter.SaveProgress(filter.Outcome.Complete.ToBytes(), generation);
             return status;
         }
 
-        _next = log.Rewriter.Scan(_next, rewritableEnd, bytesMax, Learn, filter.LearnCorrupt);
+        _next = log.Rewriter.Scan(_next, rewritableEnd, bytesMax, IndexEntry, filter.IndexCorruptRange);
         if (filter.WantsMore && _next < rewritableEnd) return RewriteStatus.More;
-        filter.EndLearning();
+        filter.EndIndexing();
 
         // An empty scan means that the range was trimmed, which fulfills the order, or that the log was closed, which does not.
         var first = log.SegmentBoundaries[0];
-        if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset) return RewriteStatus.Overtaken;
-        _rewrite = log.Rewriter.Begin(first.FirstIndex, filter.EndIndex, filter.Judge, mergeSpanMs, SkipSegment);
+        if (filter.EndIndex <= first.FirstIndex && filter.Outcome.End > first.BaseOffset) return RewriteStatus.LogChanged;
+        _rewrite = log.Rewriter.Begin(first.FirstIndex, filter.EndIndex, filter.FilterEntry, mergeSpanMs, SkipSegment);
         return RewriteStatus.More;
     }
 
     /// <summary>Deletes incomplete output files.</summary>
     public void Dispose() => _rewrite?.Dispose();
 
-    private void SkipSegment(LogCorruption damage)
+    private void SkipSegment(LogCorruption corruption)
     {
         filter.SkipSegment();
-        corruptionFound(damage);
+        corruptionFound(corruption);
     }
 
-    private bool Learn(in LogEntry entry, ReadOnlySpan<byte> payload)
+    private bool IndexEntry(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        _bytesLearned += PartitionLog.EntryHeaderBytes + payload.Length;
-        return filter.Learn(entry, payload);
+        _bytesIndexed += PartitionLog.EntryHeaderBytes + payload.Length;
+        return filter.IndexEntry(entry, payload);
     }
 }

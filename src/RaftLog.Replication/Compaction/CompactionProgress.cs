@@ -35,27 +35,27 @@ public sealed record CompactionProgress(Offset End, Offset Horizon)
     internal CompactionProgress Complete => BeforeCorruption ?? this;
 
     /// <summary>Parses stored progress. Returns <see cref="None"/> for an unknown format.</summary>
-    internal static CompactionProgress Read(ReadOnlySpan<byte> note)
+    internal static CompactionProgress Read(ReadOnlySpan<byte> bytes)
     {
-        if (note.Length != Length || note[0] != Version) return None;
-        return new CompactionProgress(new Offset(Field(note, 0)), new Offset(Field(note, 1)))
+        if (bytes.Length != Length || bytes[0] != Version) return None;
+        return new CompactionProgress(new Offset(Field(bytes, 0)), new Offset(Field(bytes, 1)))
         {
-            NextIndex = new LogIndex(Field(note, 2)),
-            Expiring = Field(note, 3) < 0 ? null : (new Offset(Field(note, 3)), new Offset(Field(note, 4))),
+            NextIndex = new LogIndex(Field(bytes, 2)),
+            Expiring = Field(bytes, 3) < 0 ? null : (new Offset(Field(bytes, 3)), new Offset(Field(bytes, 4))),
         };
 
-        static long Field(ReadOnlySpan<byte> note, int i) => BinaryPrimitives.ReadInt64LittleEndian(note[(1 + (i * sizeof(long)))..]);
+        static long Field(ReadOnlySpan<byte> bytes, int i) => BinaryPrimitives.ReadInt64LittleEndian(bytes[(1 + (i * sizeof(long)))..]);
     }
 
     internal byte[] ToBytes()
     {
-        var note = new byte[Length];
-        note[0] = Version;
+        var bytes = new byte[Length];
+        bytes[0] = Version;
         ReadOnlySpan<long> fields = [End.Value, Horizon.Value, NextIndex.Value, Expiring?.First.Value ?? -1, Expiring?.Last.Value ?? -1];
-        for (var i = 0; i < fields.Length; i++) BinaryPrimitives.WriteInt64LittleEndian(note.AsSpan(1 + (i * sizeof(long))), fields[i]);
-        return note;
+        for (var i = 0; i < fields.Length; i++) BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1 + (i * sizeof(long))), fields[i]);
+        return bytes;
     }
 
     /// <summary>True if the order needs no more work. An order that ends before <c>End</c> is obsolete.</summary>
-    internal bool Fulfils(CompactionOrder order) => End > order.End || (End == order.End && Horizon >= order.Horizon);
+    internal bool Satisfies(CompactionOrder order) => End > order.End || (End == order.End && Horizon >= order.Horizon);
 }

@@ -27,8 +27,8 @@ internal sealed class PartitionCompaction : IDeferred
     internal PartitionCompaction(Partition partition, RaftReplica replica, PartitionState state, ReplicationServices services, Cleaner cleaner)
     {
         (Partition, _replica, _log, _state, _services, _cleaner) = (partition, replica, replica.Store, state, services, cleaner);
-        _progress = state.Compaction.Last.IsEmpty ? CompactionProgress.None : CompactionProgress.Read(_log.Rewriter.ReadNote());
-        replica.Cleaned.End = _progress.End;
+        _progress = state.Compaction.Last.IsEmpty ? CompactionProgress.None : CompactionProgress.Read(_log.Rewriter.ReadProgress());
+        replica.CompactionTracker.End = _progress.End;
     }
 
     internal Partition Partition { get; }
@@ -40,24 +40,24 @@ internal sealed class PartitionCompaction : IDeferred
     internal Offset Horizon => _order.Horizon;
 
     /// <summary>True until this replica has executed the last committed order. Thread-safe.</summary>
-    internal bool IsPending => !_progress.Fulfils(_order);
+    internal bool IsPending => !_progress.Satisfies(_order);
 
     /// <summary>The number of consecutive failed passes and the time of the last failure. Used only by the cleaner.</summary>
     internal (int Count, long Timestamp) Failures { get; set; }
 
     /// <summary>Resumes pending work or, on a leader, checks whether a new order is due. Thread-safe.</summary>
-    internal void Look(bool mayOrder)
+    internal void Check(bool mayOrder)
     {
         if (_cleaner.Options.IsPaused) return;
         if (IsPending || _progress.BeforeCorruption is not null) _replica.Post(new AssignOperation(this));
-        if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Decisions.Submit(new OrderDecision(this));
+        if (!IsPending && mayOrder && Partition.Settings.Compaction is not null && Partition.Status.CanServe) _replica.Commands.Submit(new CompactionCommand(this));
     }
 
     /// <summary>Called when the commit index advances.</summary>
     internal void Committed()
     {
-        if (ReferenceEquals(_order, _state.Compaction.InForce)) return;
-        _order = _state.Compaction.InForce;
+        if (ReferenceEquals(_order, _state.Compaction.LastCommitted)) return;
+        _order = _state.Compaction.LastCommitted;
         _replica.Post(new AssignOperation(this));
     }
 
@@ -65,14 +65,14 @@ internal sealed class PartitionCompaction : IDeferred
     internal CompactionPass? BeginPass(KeyMap keys, int keyMapBytes)
     {
         var before = _progress;
-        if (_assignment is not var (order, rewritableEnd, generation) || before.Fulfils(order) || Partition.Status.Health != PartitionHealth.Healthy) return null;
+        if (_assignment is not var (order, rewritableEnd, generation) || before.Satisfies(order) || Partition.Status.Health != ReplicaHealth.Healthy) return null;
         if (_log.Repairer.IsRepairing) return null;
         before = before with { End = Offset.Max(before.End, Offset.Min(_log.SegmentBoundaries[0].BaseOffset, order.End)) };
         keys.Reset(before.End, order.End, keyMapBytes);
         var settings = Partition.Settings;
         var mergeSpanMs = settings is { DeletesOldSegments: true, RetentionMs: >= 0 } ? settings.RetentionMs / RetentionParts : long.MaxValue;
         var filter = new CompactionFilter(order, before, Partition.AbortedBetween(before.End, order.End), keys) { Undecided = Partition.Status.Undecided ?? [] };
-        return new CompactionPass(_log, filter, rewritableEnd, generation, mergeSpanMs, _replica.DamageFound);
+        return new CompactionPass(_log, filter, rewritableEnd, generation, mergeSpanMs, _replica.ReportCorruption);
     }
 
     /// <summary>Called by the cleaner when the result of a pass is durable.</summary>
@@ -88,14 +88,14 @@ internal sealed class PartitionCompaction : IDeferred
     private void Assign()
     {
         var progress = _progress;
-        if (progress.BeforeCorruption is { } complete && _replica.Repair.Damage is null && _state.Transactions.Undecided.Length == 0) _progress = progress = complete;
+        if (progress.BeforeCorruption is { } complete && _replica.Repair.Corruption is null && _state.Transactions.Undecided.Length == 0) _progress = progress = complete;
 
         // A skipped segment may hold values of deleted keys, so their tombstones have to wait for it.
-        _replica.Cleaned.End = progress.Complete.End;
+        _replica.CompactionTracker.End = progress.Complete.End;
 
         // Use the horizon, not the end: an in-flight fetch may have read aborted records just before they were removed.
         Partition.ForgetAborted(progress.Complete.Horizon);
-        if (progress.Fulfils(_order) || _replica.Health != PartitionHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
+        if (progress.Satisfies(_order) || _replica.Health != ReplicaHealth.Healthy || Partition.Status.LastStableOffset < _order.End) return;
 
         // Segment boundaries differ between replicas, so the order may end inside the active segment.
         var segments = _log.SegmentBoundaries;
@@ -109,19 +109,19 @@ internal sealed class PartitionCompaction : IDeferred
     private CompactionOrder? Decide(long nowMs)
     {
         var (settings, progress) = (Partition.Settings, _progress);
-        if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Fulfils(_order)) return null;
+        if (settings.Compaction is not { } compaction || _state.Compaction.HasUncommitted || !progress.Satisfies(_order)) return null;
 
         // A trim into an open transaction raises the last stable offset to the log start offset.
         var stableEnd = Offset.Min(Partition.Status.LastStableOffset, _state.Producers.FirstOpenOffset ?? _log.EndOffset);
         if (Planner().WantsRoll(_log.EndOffset, settings.SegmentMs)) _replica.Roll();
-        var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.Cleaned.ByAll() : Offset.Zero;
+        var cleanedByAll = CompactionPlanner.WantsMark(_order, progress) ? _replica.CompactionTracker.PollCleanedByAll() : Offset.Zero;
         var next = Planner().Next(_order, progress, cleanedByAll);
 
         // Replicas that executed the last order skip an order that only adds a mark, so that order must keep the same batches.
-        if (next is null || progress.Fulfils(next)) return next;
-        var remembered = new List<Offset>();
-        _state.Producers.ListRememberedOffsets(remembered);
-        return next with { Remembered = [.. remembered.Where(offset => offset < next.End).Order()] };
+        if (next is null || progress.Satisfies(next)) return next;
+        var retained = new List<Offset>();
+        _state.Producers.ListRetainedOffsets(retained);
+        return next with { RetainedBatchOffsets = [.. retained.Where(offset => offset < next.End).Order()] };
 
         CompactionPlanner Planner() => new(compaction, _log.SegmentBoundaries, stableEnd, _services.IsClockTrusted ? nowMs : null);
     }
@@ -137,7 +137,7 @@ internal sealed class PartitionCompaction : IDeferred
         }
     }
 
-    private sealed class OrderDecision(PartitionCompaction compaction) : ReplicatedCommand
+    private sealed class CompactionCommand(PartitionCompaction compaction) : ReplicatedCommand
     {
         protected internal override Payload? Decide(long nowMs) => compaction.Decide(nowMs) is { } order ? compaction._services.Payloads.Copy(order.ToBytes()) : null;
 

@@ -12,12 +12,12 @@ namespace RaftLog.Replication.Partitions;
 internal sealed class AbortedScan(Partition partition, PartitionLog log)
 {
     private const int ReadBytes = 256 << 10;
-    private const int RememberedMax = 1024;
+    private const int CachedOutcomesMax = 1024;
 
     /// <summary>
     /// Caches transactions that extend past a scanned range, by producer. Otherwise each fetch within a long transaction would scan up to its marker.
     /// </summary>
-    private readonly ConcurrentDictionary<long, Outcome> _remembered = [];
+    private readonly ConcurrentDictionary<long, Outcome> _cachedOutcomes = [];
 
     private Offset FirstOffset => log.FirstOffset;
 
@@ -55,10 +55,10 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             EndOffset = end,
         };
 
-    private void Remember(long producerId, Outcome outcome)
+    private void CacheOutcome(long producerId, Outcome outcome)
     {
-        if (_remembered.Count >= RememberedMax) _remembered.Clear();
-        _remembered[producerId] = outcome;
+        if (_cachedOutcomes.Count >= CachedOutcomesMax) _cachedOutcomes.Clear();
+        _cachedOutcomes[producerId] = outcome;
     }
 
     /// <param name="Aborted">
@@ -91,13 +91,13 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
         {
             while (WantsMore) ReadMore(Next < end ? Offset.Min(end, limit) : limit);
             if (Loss is not null) return;
-            foreach (var (producerId, first) in Open) scan.Remember(producerId, new Outcome(first, limit, IsAborted: null));
+            foreach (var (producerId, first) in Open) scan.CacheOutcome(producerId, new Outcome(first, limit, IsAborted: null));
         }
 
         internal void Visit(BatchLease batches)
         {
             for (var i = 0; i < batches.Batches.Count && WantsMore; i++) Visit(batches.Batches[i].Span);
-            if (Next >= end && Loss is null) EndRemembered();
+            if (Next >= end && Loss is null) ApplyCachedOutcomes();
         }
 
         private void ReadMore(Offset readEnd)
@@ -111,8 +111,8 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             }
             catch (LogCorruptException e)
             {
-                if (Open.Count > 0 || e.Damage.EndOffset <= Next) Loss = e.Damage;
-                else Next = e.Damage.EndOffset;
+                if (Open.Count > 0 || e.Corruption.EndOffset <= Next) Loss = e.Corruption;
+                else Next = e.Corruption.EndOffset;
             }
 
             Visit(batches);
@@ -143,7 +143,7 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
 
             // An abort marker whose records precede the range is listed too: librdkafka expects an entry for each marker.
             if (isAborted && (wasOpen || marker < end)) Found.Add(new AbortedTransaction(producerId, wasOpen ? first : marker, marker));
-            if (wasOpen && marker >= end) scan.Remember(producerId, new Outcome(first, marker, isAborted));
+            if (wasOpen && marker >= end) scan.CacheOutcome(producerId, new Outcome(first, marker, isAborted));
         }
 
         private void SkipTo(Offset offset)
@@ -152,11 +152,11 @@ internal sealed class AbortedScan(Partition partition, PartitionLog log)
             Next = Offset.Max(Next, offset);
         }
 
-        private void EndRemembered()
+        private void ApplyCachedOutcomes()
         {
             foreach (var (producerId, first) in Open)
             {
-                if (!scan._remembered.TryGetValue(producerId, out var known) || first < known.From || first >= known.End) continue;
+                if (!scan._cachedOutcomes.TryGetValue(producerId, out var known) || first < known.From || first >= known.End) continue;
 
                 // The history has evicted more since this was cached, possibly including this transaction.
                 if (known.IsAborted is null && known.End < limit) continue;

@@ -8,6 +8,6 @@ public interface IPartitionWatcher
     /// block. May be called once more after <see cref="Partition.Unwatch"/> when the two race.
     /// </summary>
     /// <param name="partition">The partition that changed.</param>
-    /// <param name="isOnlyOne">True for the only watcher, which may do a few microseconds of work inline to avoid a costlier thread wake-up.</param>
-    void PartitionMoved(Partition partition, bool isOnlyOne);
+    /// <param name="isOnlyWatcher">True for the only watcher, which may do a few microseconds of work inline to avoid a costlier thread wake-up.</param>
+    void PartitionChanged(Partition partition, bool isOnlyWatcher);
 }

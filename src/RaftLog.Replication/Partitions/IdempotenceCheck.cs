@@ -11,25 +11,25 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
 {
     private static readonly Term FirstTerm = new(1);
 
-    private RejectedBatches? _refused;
-    private long _leadsSince;
+    private RejectedBatches? _rejected;
+    private long _leaderSince;
 
     /// <summary>
     /// True if another replica may have been leader since this replica was opened. Even a sole voter may just have taken over in a reassignment.
     /// </summary>
-    private bool _hasHadOthers = !replica.Node.IsLoneVoter();
+    private bool _hasHadOtherMembers = !replica.Node.IsLoneVoter();
 
     /// <summary>Loaded at the first produce, to include the batches that the broker rejected before this replica was open.</summary>
-    private RejectedBatches RefusedHere => _refused ??= unopened.Take(replica.Id);
+    private RejectedBatches Rejections => _rejected ??= unopened.Take(replica.Id);
 
     /// <summary>Checks a batch that is about to be appended.</summary>
     /// <param name="batch">A batch with a producer id.</param>
     /// <param name="nowMs">The leader's wall clock.</param>
     /// <param name="original">For <see cref="ProducerCheck.Duplicate"/>: the original batch.</param>
-    /// <param name="shared">For <see cref="ProducerCheck.BehindRefused"/>: the error returned for the preceding batch.</param>
-    internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out BatchMetadata original, out ProduceStatus shared)
+    /// <param name="inheritedStatus">For <see cref="ProducerCheck.FollowsRejectedBatch"/>: the error returned for the preceding batch.</param>
+    internal ProducerCheck Check(in ProducedBatch batch, long nowMs, out BatchMetadata original, out ProduceStatus inheritedStatus)
     {
-        (original, shared) = (default, ProduceStatus.Ok);
+        (original, inheritedStatus) = (default, ProduceStatus.Ok);
         if (batch.Marker is { } marker)
         {
             // A duplicate marker waits for the current log end to commit, which covers the entry that ended its transaction.
@@ -38,37 +38,37 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
         }
 
         if (batch.IsTransactional && batch.BaseSequence < 0) return producers.CheckTransaction(batch, nowMs);
-        var isRepeated = !RefusedHere.IsEmpty && RefusedHere.Has(batch);
-        if (!RefusedHere.IsEmpty && RefusedHere.RefusalOf(batch, producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs)) is { } refusal)
+        var isRepeated = !Rejections.IsEmpty && Rejections.Has(batch);
+        if (!Rejections.IsEmpty && Rejections.RejectionOf(batch, producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs)) is { } rejection)
         {
-            shared = refusal;
-            return ProducerCheck.BehindRefused;
+            inheritedStatus = rejection;
+            return ProducerCheck.FollowsRejectedBatch;
         }
 
         var check = producers.Check(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, batch.RecordSpan, nowMs, out original);
-        if (check == ProducerCheck.Accept) check = LacksItsBeginning(batch, nowMs) ? ProducerCheck.OutOfOrder : producers.CheckTransaction(batch, nowMs);
+        if (check == ProducerCheck.Accept) check = IsFirstBatchMissing(batch, nowMs) ? ProducerCheck.OutOfOrder : producers.CheckTransaction(batch, nowMs);
         return (check is ProducerCheck.Accept or ProducerCheck.OutOfOrder) && IsAheadOfItsPredecessor(batch, isRepeated, nowMs)
-            ? ProducerCheck.AheadOfOthers
+            ? ProducerCheck.AheadOfPredecessor
             : check;
     }
 
     /// <summary>Records a rejection that the client will retry.</summary>
-    internal void Refused(in ProducedBatch batch, ProduceStatus status)
+    internal void RecordRejection(in ProducedBatch batch, ProduceStatus status)
     {
-        if (batch.BaseSequence >= 0) RefusedHere.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
+        if (batch.BaseSequence >= 0) Rejections.Add(batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence, status);
     }
 
     internal void RoleChanged()
     {
-        _leadsSince = services.Time.GetTimestamp();
-        _hasHadOthers |= !replica.Node.IsLoneVoter();
+        _leaderSince = services.Time.GetTimestamp();
+        _hasHadOtherMembers |= !replica.Node.IsLoneVoter();
     }
 
     /// <summary>
     /// Detects a missing first batch, which may have been rejected as too large before reaching the partition and will be split and resent.
     /// </summary>
-    private bool LacksItsBeginning(in ProducedBatch batch, long nowMs) =>
-        batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.Knows(batch.ProducerId, nowMs);
+    private bool IsFirstBatchMissing(in ProducedBatch batch, long nowMs) =>
+        batch is { Verifier.IsProtocolV2: true, BaseSequence: not 0 } && !producers.IsKnown(batch.ProducerId, nowMs);
 
     /// <summary>
     /// True if a sequence gap may still be filled, because this replica has only just become leader. A client may send new batches to a new leader
@@ -81,10 +81,10 @@ internal sealed class IdempotenceCheck(RaftReplica replica, ProducerTable produc
     /// </remarks>
     private bool IsAheadOfItsPredecessor(in ProducedBatch batch, bool isRepeated, long nowMs)
     {
-        if (!_hasHadOthers || services.Time.GetElapsedTime(_leadsSince) > RejectedBatches.KeptFor) return false;
+        if (!_hasHadOtherMembers || services.Time.GetElapsedTime(_leaderSince) > RejectedBatches.Expiration) return false;
         if (producers.LastSequenceOf(batch.ProducerId, batch.ProducerEpoch, nowMs) is { } last)
-            return RejectedBatches.IsBehind(batch.BaseSequence, ProducerTable.NextSequence(last));
+            return RejectedBatches.IsAfter(batch.BaseSequence, ProducerTable.NextSequence(last));
         if (batch.BaseSequence == 0) return false;
-        return producers.Knows(batch.ProducerId, nowMs) || (!isRepeated && replica.Node.Term > FirstTerm);
+        return producers.IsKnown(batch.ProducerId, nowMs) || (!isRepeated && replica.Node.Term > FirstTerm);
     }
 }

@@ -24,7 +24,7 @@ public sealed class Partition : IReplicaListener
     private readonly PartitionState _state;
     private readonly ProduceQueue _produces;
     private readonly PartitionReader _reader;
-    private readonly ReassignmentDriver _move;
+    private readonly ReassignmentDriver _reassignment;
     private readonly PartitionReporter _reporter;
     private readonly PartitionTrims _trims;
     private readonly PartitionProducers _producers;
@@ -34,7 +34,7 @@ public sealed class Partition : IReplicaListener
     private readonly TaskCompletionSource _settled = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PartitionSettings _settings;
     private (NodeId Leader, Term Epoch) _newestLeader = (NodeId.None, Term.None);
-    private bool _hasMoved;
+    private bool _hasChanged;
     private bool _isRefilling;
 
     internal Partition(
@@ -58,7 +58,7 @@ public sealed class Partition : IReplicaListener
         Replica = new RaftReplica(id, groupSettings, services, recovered, state, this);
         _produces = new ProduceQueue(this, Replica, state, services, partitionServices.Unopened);
         _reader = new PartitionReader(this, _log, services);
-        _move = new ReassignmentDriver(Replica, services);
+        _reassignment = new ReassignmentDriver(Replica, services);
         _reporter = new PartitionReporter(this, Replica, partitionServices.Reports);
         _trims = new PartitionTrims(this, Replica, state, services);
         _producers = new PartitionProducers(Replica, state.Producers, state.Transactions, services);
@@ -67,7 +67,7 @@ public sealed class Partition : IReplicaListener
         _watchers = new PartitionWatchers(this);
         AdvanceTransactions();
         _status = new PublishedStatus(CurrentStatus());
-        _isRefilling = Replica.Node.IsSuspect && Replica.Health < PartitionHealth.Failed;
+        _isRefilling = Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed;
     }
 
     /// <summary>The group's identity: topic id and partition.</summary>
@@ -101,7 +101,7 @@ public sealed class Partition : IReplicaListener
     public bool IsRefilling => Volatile.Read(ref _isRefilling);
 
     /// <summary>Known corruption in this replica's open log, or null.</summary>
-    public LogCorruption? Damage => Replica.Corruption.Damage;
+    public LogCorruption? Corruption => Replica.Corruption.Detected;
 
     /// <summary>
     /// The leader's report for the controller. Null unless this replica is the leader and has committed an entry in its term, because only then is
@@ -267,7 +267,7 @@ public sealed class Partition : IReplicaListener
     public Task<DiscardOutcome> DiscardCorruptAsync(IReadOnlyList<CorruptRange> ranges) => Replica.Repair.DiscardAsync(ranges);
 
     /// <summary>Captures this replica's diagnostic state on the pump.</summary>
-    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _move);
+    public Task<ReplicaInspection> InspectAsync() => ReplicaInspection.TakeAsync(Replica, _services, _reassignment);
 
     /// <summary>
     /// Sets the target voters of a reassignment. Null keeps the current voters, which cancels a reassignment and removes its learners. Call this on
@@ -276,7 +276,7 @@ public sealed class Partition : IReplicaListener
     public void SetTarget(ImmutableArray<Member>? target)
     {
         if (target is { IsDefaultOrEmpty: true }) throw new ArgumentException("A partition needs at least one replica.", nameof(target));
-        _move.SetTarget(target);
+        _reassignment.SetTarget(target);
     }
 
     /// <summary>
@@ -299,7 +299,7 @@ public sealed class Partition : IReplicaListener
     /// </summary>
     internal void Inherit(Partition earlier)
     {
-        _move.Inherit(earlier._move);
+        _reassignment.Inherit(earlier._reassignment);
         _newestLeader = earlier._newestLeader;
         _status.Write(CurrentStatus());
         PreferLeader(earlier.Replica.Handover.Preferred);
@@ -309,7 +309,7 @@ public sealed class Partition : IReplicaListener
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
-        _producers.ForgetExpired();
+        _producers.RemoveExpired();
         return _trims.EnforceRetentionAsync();
     }
 
@@ -319,13 +319,13 @@ public sealed class Partition : IReplicaListener
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group.</summary>
     internal void LivenessChanged() => _reporter.LivenessChanged();
 
-    bool IReplicaListener.MayRest => _produces.IsEmpty && !_move.IsUnderWay;
+    bool IReplicaListener.MayQuiesce => _produces.IsEmpty && !_reassignment.IsInProgress;
 
-    bool IReplicaListener.NeedsTicks => _move.NeedsTicks || _produces.NeedsTicks;
+    bool IReplicaListener.NeedsTicks => _reassignment.NeedsTicks || _produces.NeedsTicks;
 
     void IReplicaListener.Committed(LogIndex index)
     {
-        _hasMoved = true;
+        _hasChanged = true;
         _produces.Committed(index);
         _trims.DropSegments();
         Replica.Repair.MissingSegments.Check(_state.PendingLogStartOffset);
@@ -334,30 +334,30 @@ public sealed class Partition : IReplicaListener
 
     void IReplicaListener.Ticked()
     {
-        if (Replica.Node.IsLeader) _reporter.LookAgain();
+        if (Replica.Node.IsLeader) _reporter.RequestRefresh();
         _lags.Ticked();
-        _move.TakeStep();
+        _reassignment.TakeStep();
         _produces.Ticked();
     }
 
-    void IReplicaListener.DiskFilled() => _produces.FailParkedOnFullDisk();
+    void IReplicaListener.DiskFilled() => _produces.FailUncommittedOnFullDisk();
 
     void IReplicaListener.RoleChanged()
     {
-        _hasMoved = true;
-        _reporter.LookAgain();
+        _hasChanged = true;
+        _reporter.RequestRefresh();
         _produces.RoleChanged();
         if (Replica.Node.IsLeader) return;
         _lags.Clear();
-        _move.LeadershipEnded();
+        _reassignment.LeadershipEnded();
     }
 
     void IReplicaListener.Stopped()
     {
-        _hasMoved = true;
+        _hasChanged = true;
         _lags.Clear();
-        _move.LeadershipEnded();
-        _produces.Stopped(Replica.Health == PartitionHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
+        _reassignment.LeadershipEnded();
+        _produces.Stopped(Replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
     }
 
     void IReplicaListener.RoundEnded()
@@ -367,21 +367,21 @@ public sealed class Partition : IReplicaListener
         _reporter.RoundEnded();
         _producers.RoundEnded();
         AdvanceTransactions();
-        Volatile.Write(ref _isRefilling, Replica.Node.IsSuspect && Replica.Health < PartitionHealth.Failed);
+        Volatile.Write(ref _isRefilling, Replica.Node.IsSuspect && Replica.Health < ReplicaHealth.Failed);
         if (!Replica.LeaderId.IsNone) _newestLeader = (Replica.LeaderId, Replica.Node.Term);
         var current = CurrentStatus();
         _status.Write(current);
-        if (!_settled.Task.IsCompleted && (current.CanServe || current.Health > PartitionHealth.DiskFull || (!current.IsLeader && !current.Leader.IsNone)))
+        if (!_settled.Task.IsCompleted && (current.CanServe || current.Health > ReplicaHealth.DiskFull || (!current.IsLeader && !current.Leader.IsNone)))
             _settled.TrySetResult();
-        if (!_hasMoved) return;
-        _hasMoved = false;
-        _watchers.TellMoved(Replica);
+        if (!_hasChanged) return;
+        _hasChanged = false;
+        _watchers.NotifyChanged(Replica);
     }
 
     /// <summary>Skips a failed replica, which may have stopped during replay and so may not know every open transaction.</summary>
     private void AdvanceTransactions()
     {
-        if (Replica.Health < PartitionHealth.Failed) _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
+        if (Replica.Health < ReplicaHealth.Failed) _state.Transactions.Advance(Replica.CommitIndex, Replica.HighWatermark, LogStartOffset);
     }
 
     private PartitionStatus CurrentStatus() => new()

@@ -20,9 +20,9 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
     }
 
     /// <summary>Removes expired producers. Appends normally do this, so it is needed for idle partitions.</summary>
-    internal void ForgetExpired()
+    internal void RemoveExpired()
     {
-        if (Count > 0) replica.Post(new ForgetOperation(producers, services));
+        if (Count > 0) replica.Post(new RemoveExpiredOperation(producers, services));
     }
 
     /// <summary>See <see cref="Partition.ForgetAborted"/>.</summary>
@@ -31,11 +31,11 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
     /// <summary>Called on the pump at the end of each round.</summary>
     internal void RoundEnded() => Volatile.Write(ref _count, producers.Count);
 
-    private sealed class ForgetOperation(ProducerTable producers, ReplicationServices services) : ReplicaOperation
+    private sealed class RemoveExpiredOperation(ProducerTable producers, ReplicationServices services) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (services.IsClockTrusted) producers.ForgetExpired(replica.NowMs);
+            if (services.IsClockTrusted) producers.RemoveExpired(replica.NowMs);
         }
 
         internal override void Abandon(RaftReplica replica)
@@ -69,7 +69,7 @@ internal sealed class PartitionProducers(RaftReplica replica, ProducerTable prod
 
         internal override void Abandon(RaftReplica replica) => replica.Defer(this);
 
-        internal override void Threw(RaftReplica replica) => replica.Defer(this);
+        internal override void OnException(RaftReplica replica) => replica.Defer(this);
 
         public void Deliver() => _completion.TrySetResult(_found);
     }

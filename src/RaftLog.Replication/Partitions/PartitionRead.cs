@@ -10,8 +10,8 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="Batches">Whole batches the caller disposes; null when there are none.</param>
 public readonly record struct PartitionRead(ReadStatus Status, PartitionStatus Partition, BatchLease? Batches)
 {
-    /// <summary>For <see cref="ReadStatus.Damaged"/>: the first offset after the corrupt range.</summary>
-    public Offset EndOfDamage { get; init; }
+    /// <summary>For <see cref="ReadStatus.Corrupt"/>: the first offset after the corrupt range.</summary>
+    public Offset CorruptRangeEnd { get; init; }
 
     /// <summary>
     /// For read_committed: lists the aborted transactions that have a batch or marker in <see cref="Batches"/>, in order of appearance.

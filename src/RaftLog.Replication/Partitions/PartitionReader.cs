@@ -48,7 +48,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     {
         var status = partition.Status;
         if (!IsWithin(status, from, onlyStable, out var end, out var read)) return read;
-        if (onlyStable && FindUndecided(status, from, ref end) is { } undecided) return Refuse(undecided);
+        if (onlyStable && FindUndecided(status, from, ref end) is { } undecided) return Reject(undecided);
         var batches = new BatchLease();
         try
         {
@@ -71,11 +71,11 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
         catch (LogCorruptException e)
         {
             batches.Dispose();
-            partition.Replica.DamageFound(e.Damage);
+            partition.Replica.ReportCorruption(e.Corruption);
 
             // If another replica has the records, the client's retry finds either a repaired log or a new leader.
-            var isLost = (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Damage)) && e.Damage.HidesRecords;
-            return new PartitionRead(isLost ? ReadStatus.Damaged : ReadStatus.StorageError, status, null) { EndOfDamage = e.Damage.EndOffset };
+            var isLost = (partition.Replica.Corruption.IsOnlyCopy || partition.Replica.Repair.IsLost(e.Corruption)) && e.Corruption.HidesRecords;
+            return new PartitionRead(isLost ? ReadStatus.Corrupt : ReadStatus.StorageError, status, null) { CorruptRangeEnd = e.Corruption.EndOffset };
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
 
             // The records before the first undecided transaction can be served.
             if (found.DecidedEnd > first && found.DecidedEnd < end) end = found.DecidedEnd;
-            else if (loss.Kind == CorruptionKind.Missing) return new PartitionRead(ReadStatus.Damaged, status, null) { EndOfDamage = loss.EndOffset };
+            else if (loss.Kind == CorruptionKind.Missing) return new PartitionRead(ReadStatus.Corrupt, status, null) { CorruptRangeEnd = loss.EndOffset };
             else throw new LogCorruptException(loss);
         }
     }
@@ -122,11 +122,11 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
     }
 
     /// <summary>Fails the read with the status of the corruption that follows the range. Reading that corruption also starts its repair.</summary>
-    private PartitionRead Refuse(UndecidedRange range)
+    private PartitionRead Reject(UndecidedRange range)
     {
         var read = ReadFromDisk(range.EndOffset, 1, atLeastOne: true, onlyStable: false);
         read.Batches?.Dispose();
-        return read.Status == ReadStatus.Ok ? new PartitionRead(ReadStatus.Damaged, read.Partition, null) { EndOfDamage = range.EndOffset } : read;
+        return read.Status == ReadStatus.Ok ? new PartitionRead(ReadStatus.Corrupt, read.Partition, null) { CorruptRangeEnd = range.EndOffset } : read;
     }
 
     /// <summary>Returns false if <paramref name="read"/> is already the final result: an error, or no data yet.</summary>
@@ -140,8 +140,8 @@ internal sealed class PartitionReader(Partition partition, PartitionLog log, Rep
 
     private static ReadStatus Check(in PartitionStatus status, Offset from)
     {
-        if (status.Health is PartitionHealth.Failed or PartitionHealth.Damaged) return ReadStatus.StorageError;
-        if (status.Health == PartitionHealth.Closed) return ReadStatus.Closed;
+        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged) return ReadStatus.StorageError;
+        if (status.Health == ReplicaHealth.Closed) return ReadStatus.Closed;
         if (!status.IsLeader) return ReadStatus.NotLeader;
         if (!status.CanServe) return ReadStatus.NotYetServing;
         return from < status.LogStartOffset || from > status.LogEndOffset ? ReadStatus.OffsetOutOfRange : ReadStatus.Ok;

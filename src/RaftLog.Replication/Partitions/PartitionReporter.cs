@@ -5,11 +5,11 @@ using RaftLog.Replication.Replicas;
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>Computes the ISR on the leader and builds its reports to the controller. Used only on the pump unless noted.</summary>
-internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports book)
+internal sealed class PartitionReporter(Partition partition, RaftReplica replica, PendingReports pendingReports)
 {
     private PartitionReport? _report;
     private bool _isDue;
-    private bool _wasAsleep;
+    private bool _wasQuiesced;
     private long _number;
     private int _inSyncCount;
     private int _replicaCount = 1;
@@ -30,14 +30,14 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
     /// <summary>Queues the report again, even if it is unchanged. Thread-safe.</summary>
     internal void ReportAgain()
     {
-        if (Report is not null) book.Add(partition);
+        if (Report is not null) pendingReports.Add(partition);
     }
 
     /// <summary>Called when broker liveness changes. Does not wake a quiesced group. Thread-safe.</summary>
     internal void LivenessChanged() => replica.Post(new LivenessOperation(this));
 
     /// <summary>Schedules a recomputation of the ISR for the end of the round.</summary>
-    internal void LookAgain() => _isDue = true;
+    internal void RequestRefresh() => _isDue = true;
 
     /// <summary>Updates the report at the end of a pump round.</summary>
     internal void RoundEnded()
@@ -53,8 +53,8 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         }
 
         // Recompute once on quiescing: ticks stop, and a member may have responded since the last tick.
-        if (node.IsAsleep && !_wasAsleep) _isDue = true;
-        _wasAsleep = node.IsAsleep;
+        if (node.IsAsleep && !_wasQuiesced) _isDue = true;
+        _wasQuiesced = node.IsAsleep;
         if (!_isDue && _report is { } known && known.Term == node.Term && known.ConfigurationIndex == node.CommittedConfigurationIndex) return;
         _isDue = false;
         _hasUnhealthyWitness = FindsUnhealthyWitness();
@@ -73,7 +73,7 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
             [.. configuration.Learners],
             node.CommittedConfigurationIndex,
             ++_number));
-        replica.Defer(new ReportChanged(partition, book));
+        replica.Defer(new ReportChanged(partition, pendingReports));
     }
 
     private bool FindsUnhealthyWitness()
@@ -108,14 +108,14 @@ internal sealed class PartitionReporter(Partition partition, RaftReplica replica
         return inSync.ToImmutable();
     }
 
-    private sealed class ReportChanged(Partition partition, PendingReports book) : IDeferred
+    private sealed class ReportChanged(Partition partition, PendingReports pendingReports) : IDeferred
     {
-        public void Deliver() => book.Add(partition);
+        public void Deliver() => pendingReports.Add(partition);
     }
 
     private sealed class LivenessOperation(PartitionReporter reporter) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => reporter.LookAgain();
+        internal override void Execute(RaftReplica replica) => reporter.RequestRefresh();
 
         internal override void Abandon(RaftReplica replica)
         {

@@ -51,7 +51,7 @@ public sealed record PartitionSettings
         SegmentJitter = Duration(SegmentJitterMs),
         IndexIntervalBytes = IndexIntervalBytes,
         IsCompacted = Compaction is not null,
-        HasRightOfWay = !IsInternal,
+        HasFsyncPriority = !IsInternal,
         SyncMode = SyncsBeforeAck ? SyncMode.Durable : SyncMode.Memory,
     };
 

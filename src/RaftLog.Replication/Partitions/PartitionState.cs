@@ -76,17 +76,17 @@ internal sealed class PartitionState : IReplicatedState
     }
 
     /// <inheritdoc/>
-    public bool ForgetsAll(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
+    public bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
         kind == EntryKind.Command && payload is [TrimCommand.Type, ..] && TrimCommand.Read(payload) >= endOffset && endOffset > _appendedStart;
 
     /// <summary>Replay tolerates lost entries: a batch's producer state is lost with its records, and retention repeats a lost trim.</summary>
     public bool MayLackEntries => true;
 
     /// <inheritdoc/>
-    public void RecordsAreLeftOut(Offset from) => Transactions.PassOver(from);
+    public void OnRecordsSkipped(Offset from) => Transactions.SkipCorruptRange(from);
 
     /// <inheritdoc/>
-    public bool HasLeftOutRecords(Offset from) => Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
+    public bool HasSkippedRecords(Offset from) => Array.Exists(Transactions.Undecided, range => range.EndOffset == from);
 
     /// <inheritdoc/>
     public void Committed(LogIndex index)
@@ -156,7 +156,7 @@ internal sealed class PartitionState : IReplicatedState
                 ReplayTrim(index, TrimCommand.Read(command));
                 break;
             case [CompactionOrder.Type, ..]:
-                Transactions.SettleBefore(Compaction.Replay(index, command).End);
+                Transactions.EndTransactionsBefore(Compaction.Replay(index, command).End);
                 break;
             default:
                 throw new InvalidDataException($"Unsupported partition command at index {index}: it was written by an unknown version of RaftLog.");

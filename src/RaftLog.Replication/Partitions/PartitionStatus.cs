@@ -6,7 +6,7 @@ namespace RaftLog.Replication.Partitions;
 public readonly record struct PartitionStatus
 {
     /// <summary>Whether this broker's replica can be used at all.</summary>
-    public required PartitionHealth Health { get; init; }
+    public required ReplicaHealth Health { get; init; }
 
     /// <summary>True when this replica leads its group in <see cref="LeaderEpoch"/>.</summary>
     public required bool IsLeader { get; init; }
@@ -45,7 +45,7 @@ public readonly record struct PartitionStatus
     public required Offset LogEndOffset { get; init; }
 
     /// <summary>True if this replica is the leader and accepts writes.</summary>
-    public bool IsWritable => IsLeader && Health == PartitionHealth.Healthy;
+    public bool IsWritable => IsLeader && Health == ReplicaHealth.Healthy;
 
     /// <summary>
     /// The aborted transactions from <see cref="AbortedHistory.CompleteFrom"/> to <see cref="LastStableOffset"/>. Null unless a partition created

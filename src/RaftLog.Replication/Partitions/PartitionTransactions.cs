@@ -62,7 +62,7 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// Handles entries that replay skips, starting at <paramref name="offset"/>. Open transactions end there as undecided. Otherwise they could stay
     /// open forever, or take the outcome of the producer's next transaction.
     /// </summary>
-    internal void PassOver(Offset offset)
+    internal void SkipCorruptRange(Offset offset)
     {
         if (producers.FirstOpenOffset is { } first) AddUndecided(new UndecidedRange(first, offset));
         while (producers.FirstInTransaction is { } producer) End(producer, offset, isAborted: false);
@@ -82,12 +82,12 @@ internal sealed class PartitionTransactions(ProducerTable producers, int aborted
     /// Applies the leader's guarantee that no transaction is open below <paramref name="end"/>. A replica restored from a snapshot may still track a
     /// transaction whose records and marker were since compacted away, and may have merged the producer's next transaction into it.
     /// </summary>
-    internal void SettleBefore(Offset end)
+    internal void EndTransactionsBefore(Offset end)
     {
         var next = producers.FirstInTransaction;
         while (next is { } producer && producer.TransactionFirstOffset < end)
         {
-            next = producer.After;
+            next = producer.Next;
             if (producer.TransactionLastOffset < end) producers.EndTransaction(producer);
             else producer.TransactionFirstOffset = end;
         }

@@ -15,7 +15,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
 
     private readonly PartitionLog _log = replica.Store;
     private LogIndex _warnedOfFuture;
-    private bool _isOwed;
+    private bool _isDeletionPending;
 
     // The log start and last segment at the last complete check. No more segments can be deleted until either changes.
     private (Offset LogStart, LogIndex LastSegment) _settled;
@@ -23,18 +23,18 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     /// <summary>Advances the log start offset to <paramref name="before"/>; -1 means the high watermark (KP-37). Thread-safe.</summary>
     internal Task<TrimOutcome> TrimAsync(Offset before)
     {
-        var decision = new TrimDecision(partition, services.Payloads, before);
-        replica.Decisions.Submit(decision);
-        return decision.Task;
+        var command = new DeleteRecordsCommand(partition, services.Payloads, before);
+        replica.Commands.Submit(command);
+        return command.Task;
     }
 
     /// <summary>On the leader, proposes a trim of the whole segments that exceed the retention limits. Thread-safe.</summary>
     /// <returns>Completes when the trim is committed or has failed.</returns>
     internal Task EnforceRetentionAsync()
     {
-        var decision = new RetentionDecision(this, partition, services);
-        replica.Decisions.Submit(decision);
-        return decision.Task;
+        var command = new RetentionCommand(this, partition, services);
+        replica.Commands.Submit(command);
+        return command.Task;
     }
 
     /// <summary>
@@ -42,7 +42,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     /// </summary>
     internal void DropSegments()
     {
-        _isOwed = false;
+        _isDeletionPending = false;
         if (state.LogStartOffset <= _log.FirstOffset) return;
         var current = (state.LogStartOffset, _log.LastSegmentIndex);
         if (_settled == current) return;
@@ -56,30 +56,30 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
             if (!segment.HasSnapshot) continue;
 
             // A segment's snapshot is guaranteed to be on disk only once a later entry is.
-            _isOwed = segment.FirstIndex > _log.AckableIndex;
-            if (_isOwed) break;
+            _isDeletionPending = segment.FirstIndex > _log.AckableIndex;
+            if (_isDeletionPending) break;
             boundary = segment.FirstIndex;
         }
 
         if (boundary > _log.FirstIndex) _log.TrimTo(boundary);
-        if (!_isOwed && !awaitsCommit) _settled = current;
+        if (!_isDeletionPending && !awaitsCommit) _settled = current;
     }
 
     /// <summary>Retries a deletion that was waiting for a flush. Called at the end of each pump round.</summary>
     internal void RoundEnded()
     {
-        if (_isOwed && replica.Health < PartitionHealth.Failed) DropSegments();
+        if (_isDeletionPending && replica.Health < ReplicaHealth.Failed) DropSegments();
     }
 
     /// <summary>Logs once for each segment why retention by age stops there, so that an operator can find the reason.</summary>
-    private void WarnOfFuture(in SegmentBoundary segment, long nowMs)
+    private void WarnOfFutureTimestamp(in SegmentBoundary segment, long nowMs)
     {
         if (segment.NewestTimeMs - nowMs <= FutureMsMax || segment.FirstIndex == _warnedOfFuture) return;
         _warnedOfFuture = segment.FirstIndex;
         Log.RecordsOfTheFuture(services.Logger, partition.Name, segment.BaseOffset, segment.NewestTimeMs);
     }
 
-    private sealed class TrimDecision(Partition partition, PayloadPool payloads, Offset before) : ReplicatedCommand
+    private sealed class DeleteRecordsCommand(Partition partition, PayloadPool payloads, Offset before) : ReplicatedCommand
     {
         private readonly TaskCompletionSource<TrimOutcome> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private bool _isOutOfRange;
@@ -114,7 +114,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
     /// A segment's age is the leader's clock minus its newest timestamp, so a future timestamp also retains all later segments. Time-based retention
     /// is skipped while the clock is untrusted (<see cref="ReplicationServices.IsClockTrusted"/>).
     /// </summary>
-    private sealed class RetentionDecision(PartitionTrims trims, Partition partition, ReplicationServices services) : ReplicatedCommand
+    private sealed class RetentionCommand(PartitionTrims trims, Partition partition, ReplicationServices services) : ReplicatedCommand
     {
         private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -135,7 +135,7 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
         {
             var log = partition.Replica.Store;
             var highWatermark = partition.Replica.HighWatermark;
-            var judgesAge = settings.RetentionMs >= 0 && services.IsClockTrusted;
+            var checksAge = settings.RetentionMs >= 0 && services.IsClockTrusted;
             var excess = settings.RetentionBytes >= 0 ? log.Bytes - settings.RetentionBytes : 0;
             var start = log.FirstOffset;
             var segments = log.SegmentBoundaries;
@@ -146,15 +146,15 @@ internal sealed class PartitionTrims(Partition partition, RaftReplica replica, P
                 var end = isActive ? log.EndOffset : segments[i + 1].BaseOffset;
 
                 // On a full disk the last records may commit only together with a trim.
-                if (partition.Replica.Health == PartitionHealth.DiskFull) end = Offset.Min(end, highWatermark);
+                if (partition.Replica.Health == ReplicaHealth.DiskFull) end = Offset.Min(end, highWatermark);
                 if (end > highWatermark) break;
-                var isTooOld = judgesAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
-                var isTooMuch = !isActive && excess >= segment.Bytes && segment.Bytes > 0;
+                var isTooOld = checksAge && segment.NewestTimeMs >= 0 && nowMs - segment.NewestTimeMs > settings.RetentionMs;
+                var exceedsSize = !isActive && excess >= segment.Bytes && segment.Bytes > 0;
 
                 // A segment without records was started by a trim and does not block retention.
-                if (!isTooOld && !isTooMuch && end > segment.BaseOffset)
+                if (!isTooOld && !exceedsSize && end > segment.BaseOffset)
                 {
-                    if (judgesAge && !isActive) trims.WarnOfFuture(segment, nowMs);
+                    if (checksAge && !isActive) trims.WarnOfFutureTimestamp(segment, nowMs);
                     break;
                 }
 

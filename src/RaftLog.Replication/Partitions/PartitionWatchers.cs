@@ -19,19 +19,19 @@ internal sealed class PartitionWatchers(Partition partition)
     }
 
     /// <summary>Notifies the watchers after this round. Call on the pump, after publishing the new status.</summary>
-    internal void TellMoved(RaftReplica replica)
+    internal void NotifyChanged(RaftReplica replica)
     {
         // The lock ensures that a watcher added concurrently is either notified or sees the new status.
         IPartitionWatcher[] watchers;
         lock (_gate) watchers = [.. _watchers];
-        if (watchers.Length > 0) replica.Defer(new Moved(partition, watchers));
+        if (watchers.Length > 0) replica.Defer(new ChangeNotification(partition, watchers));
     }
 
-    private sealed class Moved(Partition partition, IPartitionWatcher[] watchers) : IDeferred
+    private sealed class ChangeNotification(Partition partition, IPartitionWatcher[] watchers) : IDeferred
     {
         public void Deliver()
         {
-            foreach (var watcher in watchers) watcher.PartitionMoved(partition, watchers.Length == 1);
+            foreach (var watcher in watchers) watcher.PartitionChanged(partition, watchers.Length == 1);
         }
     }
 }

@@ -38,7 +38,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     /// <summary>The term in which the coordinator verified the batch's transaction; null if unverified.</summary>
     internal Term? VerifiedIn { get; set; }
 
-    internal bool IsAnswered { get; private set; }
+    internal bool HasResponse { get; private set; }
 
     /// <summary>False once the produce request has timed out.</summary>
     internal bool IsAwaited => _observer is null || _observer.IsAwaited(_slot);
@@ -52,7 +52,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         VerifiedIn = null;
         Times = default;
         LogAppendTimeMs = -1;
-        IsAnswered = false;
+        HasResponse = false;
         _payload = batch.Payload;
         _observer = observer;
         _slot = slot;
@@ -80,7 +80,7 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
         RecordBatch.StampLeaderEpoch(batch, entry.Term);
     }
 
-    internal void AppendedBefore(in BatchMetadata original) =>
+    internal void MarkDuplicate(in BatchMetadata original) =>
         (IsDuplicate, Index, BaseOffset, LogAppendTimeMs) = (true, original.Index, original.BaseOffset, original.LogAppendTimeMs);
 
     /// <summary>Pauses or resumes reading from the producer's connection.</summary>
@@ -99,10 +99,10 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     }
 
     /// <summary>Sets the outcome. The observer is notified after the pump round.</summary>
-    internal void Answer(RaftReplica replica, in ProduceOutcome outcome)
+    internal void Respond(RaftReplica replica, in ProduceOutcome outcome)
     {
         ReleasePayload();
-        IsAnswered = true;
+        HasResponse = true;
         _outcome = outcome;
         replica.Defer(this);
     }
@@ -110,11 +110,11 @@ internal sealed class PendingProduce(ProduceQueue queue) : ReplicaOperation, IDe
     internal override void Execute(RaftReplica replica) => queue.Arrived(this);
 
     internal override void Abandon(RaftReplica replica) =>
-        queue.Answer(this, replica.Health == PartitionHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
+        queue.Respond(this, replica.Health == ReplicaHealth.Closed ? ProduceStatus.Deleted : ProduceStatus.StorageError);
 
-    internal override void Threw(RaftReplica replica)
+    internal override void OnException(RaftReplica replica)
     {
-        if (!IsAnswered) Abandon(replica);
+        if (!HasResponse) Abandon(replica);
     }
 
     public void Deliver()

@@ -17,7 +17,7 @@ namespace RaftLog.Replication.Partitions;
 /// </remarks>
 internal sealed class ProduceQueue
 {
-    private const int IdleMax = 256;
+    private const int PooledMax = 256;
 
     private readonly Partition _partition;
     private readonly RaftReplica _replica;
@@ -26,7 +26,7 @@ internal sealed class ProduceQueue
     private readonly ProducerTable _producers;
     private readonly IdempotenceCheck _idempotence;
     private readonly VerificationGuard _guard;
-    private readonly ConcurrentQueue<PendingProduce> _idle = new();
+    private readonly ConcurrentQueue<PendingProduce> _pool = new();
 
     // Batches waiting to be appended.
     private readonly Queue<PendingProduce> _held = new();
@@ -35,14 +35,14 @@ internal sealed class ProduceQueue
     private long _countedBytes;
 
     // Appended batches waiting for their commit.
-    private readonly Queue<PendingProduce> _parked = new();
-    private readonly List<PendingProduce> _parkedDuplicates = [];
+    private readonly Queue<PendingProduce> _awaitingCommit = new();
+    private readonly List<PendingProduce> _duplicatesAwaitingCommit = [];
     private readonly LocalFsyncTimes _syncs;
-    private LogIndex _lastParked;
+    private LogIndex _lastAwaitedIndex;
     private int _diskFullTicks;
 
     // Batches that were appended but uncommitted when this replica handed over leadership. Their outcome is unknown.
-    private readonly Queue<PendingProduce> _orphans = new();
+    private readonly Queue<PendingProduce> _awaitingNewLeader = new();
     private bool _isBetweenLeaders;
     private int _ticksBetweenLeaders;
 
@@ -55,7 +55,7 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>True if no batch is waiting.</summary>
-    internal bool IsEmpty => _parked.Count == 0 && _parkedDuplicates.Count == 0 && _held.Count == 0 && _orphans.Count == 0 && _guard.IsEmpty;
+    internal bool IsEmpty => _awaitingCommit.Count == 0 && _duplicatesAwaitingCommit.Count == 0 && _held.Count == 0 && _awaitingNewLeader.Count == 0 && _guard.IsEmpty;
 
     /// <summary>Ticks are needed to detect held batches that their producers have abandoned.</summary>
     internal bool NeedsTicks => _held.Count > 0;
@@ -63,7 +63,7 @@ internal sealed class ProduceQueue
     /// <summary>Submits a batch. Thread-safe.</summary>
     internal void Post(in ProducedBatch batch, AckLevel acks, IProduceObserver? observer, int slot)
     {
-        if (!_idle.TryDequeue(out var produce)) produce = new PendingProduce(this);
+        if (!_pool.TryDequeue(out var produce)) produce = new PendingProduce(this);
         produce.Start(batch, acks, observer, slot);
         if (_services.Observer is not null) produce.PostedAt = _services.Time.GetTimestamp();
         _replica.Post(produce);
@@ -76,13 +76,13 @@ internal sealed class ProduceQueue
     /// <summary>Returns a completed produce to the pool. Thread-safe.</summary>
     internal void Recycle(PendingProduce produce)
     {
-        if (_idle.Count < IdleMax) _idle.Enqueue(produce);
+        if (_pool.Count < PooledMax) _pool.Enqueue(produce);
     }
 
     /// <summary>Appends a client's batch, or queues it in arrival order.</summary>
     internal void Arrived(PendingProduce produce)
     {
-        FollowHandover();
+        UpdateHandoverState();
         if (_held.Count == 0 && !_isBetweenLeaders && !HasToWait(produce))
         {
             Append(produce);
@@ -101,20 +101,20 @@ internal sealed class ProduceQueue
         foreach (var produce in verification.Waiting)
         {
             if (produce.Batch.ProducerEpoch != verification.ProducerEpoch) continue;
-            if (status == ProduceStatus.Unverified) Refuse(produce, status);
-            else if (status != ProduceStatus.Ok) Answer(produce, status);
-            else if (!verification.IsOvertaken) produce.VerifiedIn = verification.Term;
+            if (status == ProduceStatus.Unverified) Reject(produce, status);
+            else if (status != ProduceStatus.Ok) Respond(produce, status);
+            else if (!verification.IsStale) produce.VerifiedIn = verification.Term;
         }
 
-        verification.Waiting.RemoveAll(static produce => produce.IsAnswered);
+        verification.Waiting.RemoveAll(static produce => produce.HasResponse);
         HoldFirst(verification.Waiting);
         Release();
     }
 
     /// <summary>Fails the batch whose append threw, because it is no longer in any queue.</summary>
-    internal void ReleaseThrew() => _released?.Threw(_replica);
+    internal void OnReleaseException() => _released?.OnException(_replica);
 
-    internal void Answer(PendingProduce produce, ProduceStatus status) => produce.Answer(_replica, new ProduceOutcome(
+    internal void Respond(PendingProduce produce, ProduceStatus status) => produce.Respond(_replica, new ProduceOutcome(
         status, produce.BaseOffset, produce.LogAppendTimeMs, _partition.LogStartOffset, _node.LeaderId, _node.Term, produce.IsDuplicate)
     {
         Times = produce.Times,
@@ -125,18 +125,18 @@ internal sealed class ProduceQueue
     /// </summary>
     internal void Committed(LogIndex commitIndex)
     {
-        while (_parked.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index))
+        while (_awaitingCommit.TryPeek(out var produce) && produce.Index <= commitIndex && HasEnoughReplicas(produce.Index))
         {
-            _parked.Dequeue();
+            _awaitingCommit.Dequeue();
             if (_services.Observer is { } observer) TimeCommit(produce, observer);
-            Answer(produce, ProduceStatus.Ok);
+            Respond(produce, ProduceStatus.Ok);
         }
 
-        for (var i = _parkedDuplicates.Count - 1; i >= 0; i--)
+        for (var i = _duplicatesAwaitingCommit.Count - 1; i >= 0; i--)
         {
-            if (_parkedDuplicates[i].Index > commitIndex || !HasEnoughReplicas(_parkedDuplicates[i].Index)) continue;
-            Answer(_parkedDuplicates[i], ProduceStatus.Ok);
-            _parkedDuplicates.RemoveAt(i);
+            if (_duplicatesAwaitingCommit[i].Index > commitIndex || !HasEnoughReplicas(_duplicatesAwaitingCommit[i].Index)) continue;
+            Respond(_duplicatesAwaitingCommit[i], ProduceStatus.Ok);
+            _duplicatesAwaitingCommit.RemoveAt(i);
         }
     }
 
@@ -144,17 +144,17 @@ internal sealed class ProduceQueue
     {
         _idempotence.RoleChanged();
         if (_node.IsLeader) return;
-        FollowHandover();
-        if (_isBetweenLeaders) OrphanParked();
-        else FailParked(ProduceStatus.NotLeader);
+        UpdateHandoverState();
+        if (_isBetweenLeaders) AwaitNewLeader();
+        else FailUncommitted(ProduceStatus.NotLeader);
         HoldFirst(_guard.TakeAll());
     }
 
     internal void Ticked()
     {
         if (_isBetweenLeaders && !_node.IsLeader) _ticksBetweenLeaders++;
-        FailParkedOnFullDisk();
-        DropWhatNobodyAwaits();
+        FailUncommittedOnFullDisk();
+        RejectAbandoned();
     }
 
     /// <summary>
@@ -162,15 +162,15 @@ internal sealed class ProduceQueue
     /// without this replica. The records may still be written once space is freed, so the outcome is unknown; an idempotent producer's retry is
     /// deduplicated.
     /// </summary>
-    internal void FailParkedOnFullDisk()
+    internal void FailUncommittedOnFullDisk()
     {
-        if (_replica.Health != PartitionHealth.DiskFull)
+        if (_replica.Health != ReplicaHealth.DiskFull)
         {
             _diskFullTicks = 0;
             return;
         }
 
-        if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks) FailParked(ProduceStatus.StorageError);
+        if (_node.IsLoneVoter() || ++_diskFullTicks > _replica.Settings.Raft.ElectionTimeoutTicks) FailUncommitted(ProduceStatus.StorageError);
     }
 
     /// <summary>Updates the broker's uncommitted byte count and resumes held batches. Called at the end of each pump round.</summary>
@@ -178,11 +178,11 @@ internal sealed class ProduceQueue
     {
         // An acknowledgement beyond the majority does not advance the commit index, but may satisfy min.insync.replicas.
         if (_partition.Settings.MinInSyncReplicas > 1 && _node.IsLeader) Committed(_replica.CommitIndex);
-        if (_services.Observer is not null) _syncs.RoundEnded(_node.AckableIndex, _parked.Count > 0 ? _lastParked : null);
+        if (_services.Observer is not null) _syncs.RoundEnded(_node.AckableIndex, _awaitingCommit.Count > 0 ? _lastAwaitedIndex : null);
         CountUncommitted();
-        FollowHandover();
+        UpdateHandoverState();
         if (_isBetweenLeaders) return;
-        while (_orphans.TryDequeue(out var produce)) Refuse(produce, ProduceStatus.NotLeader);
+        while (_awaitingNewLeader.TryDequeue(out var produce)) Reject(produce, ProduceStatus.NotLeader);
         if (_isReleasing || !_held.TryPeek(out var next) || HasToWait(next)) return;
 
         // Append in a separate operation, because the pump must execute the Raft effects afterwards.
@@ -193,19 +193,19 @@ internal sealed class ProduceQueue
     /// <summary>Fails all waiting batches because the replica has stopped.</summary>
     internal void Stopped(ProduceStatus status)
     {
-        FailParked(status);
+        FailUncommitted(status);
         EndHandover();
-        while (_orphans.TryDequeue(out var produce)) Refuse(produce, status);
+        while (_awaitingNewLeader.TryDequeue(out var produce)) Reject(produce, status);
         HoldFirst(_guard.TakeAll());
-        while (_held.Count > 0) Refuse(TakeHeld(), status);
+        while (_held.Count > 0) Reject(TakeHeld(), status);
     }
 
     private void Append(PendingProduce produce)
     {
-        var refusal = Refusal(produce);
-        if (refusal != ProduceStatus.Ok)
+        var rejection = CheckWritable(produce);
+        if (rejection != ProduceStatus.Ok)
         {
-            Refuse(produce, refusal);
+            Reject(produce, rejection);
             return;
         }
 
@@ -214,15 +214,15 @@ internal sealed class ProduceQueue
         if (batch.ProducerId >= 0 || batch.Marker is not null)
         {
             if (batch.Verifier is { } verifier && _guard.TryHold(produce, verifier, nowMs)) return;
-            var check = _idempotence.Check(batch, nowMs, out var original, out var shared);
+            var check = _idempotence.Check(batch, nowMs, out var original, out var inheritedStatus);
             if (check != ProducerCheck.Accept)
             {
-                AnswerUnaccepted(produce, check, original, shared);
+                RespondToFailedCheck(produce, check, original, inheritedStatus);
                 return;
             }
         }
 
-        if (batch.TakesAppendTime)
+        if (batch.UsesLogAppendTime)
         {
             // Keep append times monotonic if the clock stepped back slightly or lags the previous leader's. A time far in the future was wrong, and
             // must not propagate to later batches.
@@ -234,7 +234,7 @@ internal sealed class ProduceQueue
         var result = _replica.Propose(EntryKind.Data, batch.RecordSpan, nowMs, produce.TakePayload(), out var entry);
         if (result != ProposeResult.Accepted)
         {
-            Refuse(produce, result == ProposeResult.TooManyUncommitted ? ProduceStatus.Overloaded : ProduceStatus.NotLeader);
+            Reject(produce, result == ProposeResult.TooManyUncommitted ? ProduceStatus.Overloaded : ProduceStatus.NotLeader);
             return;
         }
 
@@ -242,14 +242,14 @@ internal sealed class ProduceQueue
         _services.UseDiskSpace(entry.PayloadLength);
         if (batch.Marker is { } request) _guard.MarkerAppended(request.Marker, request.Kind);
         if (_services.Observer is not null) TimeAppend(produce);
-        if (produce.Acks == AckLevel.Quorum) Park(produce);
-        else Answer(produce, ProduceStatus.Ok);
+        if (produce.Acks == AckLevel.Quorum) AwaitCommit(produce);
+        else Respond(produce, ProduceStatus.Ok);
     }
 
-    private void Park(PendingProduce produce)
+    private void AwaitCommit(PendingProduce produce)
     {
-        _parked.Enqueue(produce);
-        _lastParked = produce.Index;
+        _awaitingCommit.Enqueue(produce);
+        _lastAwaitedIndex = produce.Index;
     }
 
     private void TimeAppend(PendingProduce produce)
@@ -266,57 +266,57 @@ internal sealed class ProduceQueue
         observer.Committed(whole);
     }
 
-    private ProduceStatus Refusal(PendingProduce produce)
+    private ProduceStatus CheckWritable(PendingProduce produce)
     {
         if (!_node.IsLeader) return ProduceStatus.NotLeader;
         if (produce.Batch.OnlyInTerm is { } term && term != _node.Term) return ProduceStatus.NotLeader;
-        if (_replica.Health != PartitionHealth.Healthy) return ProduceStatus.StorageError;
+        if (_replica.Health != ReplicaHealth.Healthy) return ProduceStatus.StorageError;
 
         // Coordinator records and markers may use the disk reserve. Consumers need offset commits and markers to keep reading, and reads must keep
         // working on a full disk.
         if (_services.IsOutOfDiskSpace && produce.Batch is { OnlyInTerm: null, Marker: null }) return ProduceStatus.StorageError;
-        var asked = ReplicasAsked();
-        return produce.Acks == AckLevel.Quorum && asked > 1 && _partition.InSyncCount < asked ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
+        var requiredCount = RequiredReplicas();
+        return produce.Acks == AckLevel.Quorum && requiredCount > 1 && _partition.InSyncCount < requiredCount ? ProduceStatus.NotEnoughReplicas : ProduceStatus.Ok;
     }
 
     /// <summary>Fails a batch with a retriable error. The producer's later batches are rejected until the retry arrives.</summary>
-    internal void Refuse(PendingProduce produce, ProduceStatus status)
+    internal void Reject(PendingProduce produce, ProduceStatus status)
     {
-        _idempotence.Refused(produce.Batch, status);
-        Answer(produce, status);
+        _idempotence.RecordRejection(produce.Batch, status);
+        Respond(produce, status);
     }
 
     /// <summary>
     /// A duplicate gets the original's offset and timestamp. With acks=all the response waits for the original to commit, because a failover could
     /// still lose it (KP-9).
     /// </summary>
-    private void AnswerUnaccepted(PendingProduce produce, ProducerCheck check, in BatchMetadata original, ProduceStatus shared)
+    private void RespondToFailedCheck(PendingProduce produce, ProducerCheck check, in BatchMetadata original, ProduceStatus inheritedStatus)
     {
         produce.ReleasePayload();
         switch (check)
         {
-            case ProducerCheck.BehindRefused:
-                Answer(produce, shared);
+            case ProducerCheck.FollowsRejectedBatch:
+                Respond(produce, inheritedStatus);
                 break;
-            case ProducerCheck.AheadOfOthers:
-                Refuse(produce, ProduceStatus.NotLeader);
+            case ProducerCheck.AheadOfPredecessor:
+                Reject(produce, ProduceStatus.NotLeader);
                 break;
             case ProducerCheck.Fenced:
-                AnswerWhenConfirmed(produce, ProduceStatus.InvalidProducerEpoch);
+                RespondWhenConfirmed(produce, ProduceStatus.InvalidProducerEpoch);
                 break;
             case ProducerCheck.OutOfOrder:
-                AnswerWhenConfirmed(produce, ProduceStatus.OutOfOrderSequence);
+                RespondWhenConfirmed(produce, ProduceStatus.OutOfOrderSequence);
                 break;
             case ProducerCheck.WrongTransaction:
-                AnswerWhenConfirmed(produce, ProduceStatus.InvalidTransactionState);
+                RespondWhenConfirmed(produce, ProduceStatus.InvalidTransactionState);
                 break;
             case ProducerCheck.CoordinatorFenced:
-                AnswerWhenConfirmed(produce, ProduceStatus.CoordinatorFenced);
+                RespondWhenConfirmed(produce, ProduceStatus.CoordinatorFenced);
                 break;
             case ProducerCheck.Duplicate:
-                produce.AppendedBefore(original);
-                if (produce.Acks == AckLevel.Quorum && (original.Index > _replica.CommitIndex || !HasEnoughReplicas(original.Index))) _parkedDuplicates.Add(produce);
-                else Answer(produce, ProduceStatus.Ok);
+                produce.MarkDuplicate(original);
+                if (produce.Acks == AckLevel.Quorum && (original.Index > _replica.CommitIndex || !HasEnoughReplicas(original.Index))) _duplicatesAwaitingCommit.Add(produce);
+                else Respond(produce, ProduceStatus.Ok);
                 break;
             default:
                 throw new InvariantBrokenException($"Unexpected check {check}.");
@@ -327,43 +327,43 @@ internal sealed class ProduceQueue
     /// Returns a non-retriable error only after confirming leadership, like a linearizable read. A stale leader lacks newer records, so it could
     /// otherwise permanently reject a batch that the new leader would accept.
     /// </summary>
-    private void AnswerWhenConfirmed(PendingProduce produce, ProduceStatus refusal)
+    private void RespondWhenConfirmed(PendingProduce produce, ProduceStatus rejection)
     {
-        if (_node.TryLeaseRead(out _)) Answer(produce, refusal);
-        else _replica.Reads.Confirm(new RejectionWaiter(this, produce, refusal));
+        if (_node.TryLeaseRead(out _)) Respond(produce, rejection);
+        else _replica.Reads.Confirm(new RejectionWaiter(this, produce, rejection));
     }
 
     /// <summary>Checks <c>min.insync.replicas</c>, which may exceed the majority that commits.</summary>
     private bool HasEnoughReplicas(LogIndex index)
     {
-        var asked = ReplicasAsked();
-        return asked <= 1 || _node.CountVotersHolding(index) >= asked;
+        var requiredCount = RequiredReplicas();
+        return requiredCount <= 1 || _node.CountVotersHolding(index) >= requiredCount;
     }
 
     /// <summary>Computes <see cref="Partition.InSyncReplicasMin"/> from the current committed configuration.</summary>
-    private int ReplicasAsked() => Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
+    private int RequiredReplicas() => Math.Min(_partition.Settings.MinInSyncReplicas, _node.CommittedConfiguration.SmallestVoterSet);
 
-    private void FailParked(ProduceStatus status)
+    private void FailUncommitted(ProduceStatus status)
     {
         // Record the rejections: these entries may be truncated before this replica leads again, leaving a sequence gap for later batches.
-        while (_parked.TryDequeue(out var produce)) Refuse(produce, status);
-        foreach (var produce in _parkedDuplicates) Refuse(produce, status);
-        _parkedDuplicates.Clear();
+        while (_awaitingCommit.TryDequeue(out var produce)) Reject(produce, status);
+        foreach (var produce in _duplicatesAwaitingCommit) Reject(produce, status);
+        _duplicatesAwaitingCommit.Clear();
     }
 
     /// <summary>After stepping down, delays the responses to parked batches until the new leader is known.</summary>
-    private void OrphanParked()
+    private void AwaitNewLeader()
     {
-        while (_parked.TryDequeue(out var produce)) _orphans.Enqueue(produce);
-        foreach (var produce in _parkedDuplicates) _orphans.Enqueue(produce);
-        _parkedDuplicates.Clear();
+        while (_awaitingCommit.TryDequeue(out var produce)) _awaitingNewLeader.Enqueue(produce);
+        foreach (var produce in _duplicatesAwaitingCommit) _awaitingNewLeader.Enqueue(produce);
+        _duplicatesAwaitingCommit.Clear();
     }
 
     /// <summary>
     /// Tracks the handover period. It starts with a leadership transfer, and ends when a leader is known or an election timeout after stepping down.
     /// A deposed leader has no such period, because it may not learn of its successor for a long time.
     /// </summary>
-    private void FollowHandover()
+    private void UpdateHandoverState()
     {
         if (_node.IsTransferring) _isBetweenLeaders = true;
         else if (_isBetweenLeaders && (_node.IsLeader || !_node.LeaderId.IsNone || _ticksBetweenLeaders > _replica.Settings.Raft.ElectionTimeoutTicks)) EndHandover();
@@ -376,14 +376,14 @@ internal sealed class ProduceQueue
     /// </summary>
     private bool HasToWait(PendingProduce produce)
     {
-        var underWay = _node.UncommittedBytes;
+        var inFlightBytes = _node.UncommittedBytes;
         if (produce.Batch.OnlyInTerm is not null) return false;
         var length = produce.Batch.Payload.Length;
-        var isTooMuch = (underWay > 0 && underWay + length > _replica.Settings.Raft.MaxUncommittedBytes)
-            || !_services.Uncommitted.Admits(underWay - _countedBytes + length, isGroupIdle: underWay == 0);
+        var exceedsLimit = (inFlightBytes > 0 && inFlightBytes + length > _replica.Settings.Raft.MaxUncommittedBytes)
+            || !_services.Uncommitted.Admits(inFlightBytes - _countedBytes + length, isGroupIdle: inFlightBytes == 0);
 
         // Do not delay a batch that will be rejected anyway.
-        return isTooMuch && Refusal(produce) == ProduceStatus.Ok;
+        return exceedsLimit && CheckWritable(produce) == ProduceStatus.Ok;
     }
 
     private void CountUncommitted()
@@ -414,7 +414,7 @@ internal sealed class ProduceQueue
     private void Release()
     {
         _isReleasing = false;
-        FollowHandover();
+        UpdateHandoverState();
         while (!_isBetweenLeaders && _held.TryPeek(out var next) && !HasToWait(next))
         {
             _released = next;
@@ -425,7 +425,7 @@ internal sealed class ProduceQueue
     }
 
     /// <summary>Drops abandoned batches, so that they do not fill memory while the disk hangs.</summary>
-    private void DropWhatNobodyAwaits()
+    private void RejectAbandoned()
     {
         for (var i = _held.Count; i > 0; i--)
         {
@@ -437,15 +437,15 @@ internal sealed class ProduceQueue
             }
 
             produce.Pause(false);
-            Refuse(produce, ProduceStatus.Overloaded);
+            Reject(produce, ProduceStatus.Overloaded);
         }
     }
 
-    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus refusal) : IReadWaiter
+    private sealed class RejectionWaiter(ProduceQueue queue, PendingProduce produce, ProduceStatus rejection) : IReadWaiter
     {
-        public void Confirmed(Offset highWatermark) => queue.Answer(produce, refusal);
+        public void Confirmed(Offset highWatermark) => queue.Respond(produce, rejection);
 
-        public void Failed() => queue.Refuse(produce, ProduceStatus.NotLeader);
+        public void Failed() => queue.Reject(produce, ProduceStatus.NotLeader);
     }
 
     private sealed class ReleaseOperation(ProduceQueue queue) : ReplicaOperation
@@ -457,6 +457,6 @@ internal sealed class ProduceQueue
             // The replica has stopped and has already failed all waiting batches.
         }
 
-        internal override void Threw(RaftReplica replica) => queue.ReleaseThrew();
+        internal override void OnException(RaftReplica replica) => queue.OnReleaseException();
     }
 }

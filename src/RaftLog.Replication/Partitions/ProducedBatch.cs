@@ -27,7 +27,7 @@ public readonly record struct ProducedBatch
     /// True if the records are stamped with their append time (<c>message.timestamp.type=LogAppendTime</c>), which does not decrease under small
     /// clock corrections.
     /// </summary>
-    public bool TakesAppendTime { get; init; }
+    public bool UsesLogAppendTime { get; init; }
 
     /// <summary>
     /// The only term in which the batch may be appended, for callers that decided on the write as that term's leader. In any other term the result is

@@ -9,18 +9,18 @@ internal sealed class ProducerChain
 
     internal void Add(ProducerStateEntry producer)
     {
-        (producer.Before, producer.After) = (_last, null);
+        (producer.Previous, producer.Next) = (_last, null);
         if (_last is null) First = producer;
-        else _last.After = producer;
+        else _last.Next = producer;
         _last = producer;
     }
 
     internal void Remove(ProducerStateEntry producer)
     {
-        if (producer.Before is null) First = producer.After;
-        else producer.Before.After = producer.After;
-        if (producer.After is null) _last = producer.Before;
-        else producer.After.Before = producer.Before;
+        if (producer.Previous is null) First = producer.Next;
+        else producer.Previous.Next = producer.Next;
+        if (producer.Next is null) _last = producer.Previous;
+        else producer.Next.Previous = producer.Previous;
     }
 
     internal void Clear() => First = _last = null;

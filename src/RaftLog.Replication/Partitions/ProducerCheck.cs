@@ -16,10 +16,10 @@ internal enum ProducerCheck : byte
     Fenced,
 
     /// <summary>The batch follows a rejected batch that will be retried, and gets the same error.</summary>
-    BehindRefused,
+    FollowsRejectedBatch,
 
     /// <summary>This replica has just become leader, and an earlier batch may still be in flight.</summary>
-    AheadOfOthers,
+    AheadOfPredecessor,
 
     /// <summary>The batch is not part of the producer's open transaction, or an operator's marker found no open transaction.</summary>
     WrongTransaction,

@@ -19,7 +19,7 @@ internal sealed class ProducerLimits(long expirationMs)
     internal const int PartitionShare = 1000;
 
     private long _expirationMs = expirationMs;
-    private volatile bool _isCrowded;
+    private volatile bool _isOverBrokerLimit;
 
     /// <summary>See <see cref="ReplicationOptions.AbortedTransactionsMax"/>.</summary>
     internal int AbortedMax { get; init; } = int.MaxValue;
@@ -32,9 +32,9 @@ internal sealed class ProducerLimits(long expirationMs)
     }
 
     /// <summary>True while the total number of producers exceeds <see cref="BrokerMax"/>. Updated periodically.</summary>
-    internal bool IsCrowded
+    internal bool IsOverBrokerLimit
     {
-        get => _isCrowded;
-        set => _isCrowded = value;
+        get => _isOverBrokerLimit;
+        set => _isOverBrokerLimit = value;
     }
 }

@@ -52,10 +52,10 @@ internal sealed class ProducerStateEntry(long id)
     internal Offset ChainOffset => IsInTransaction ? TransactionFirstOffset : Offset.Max(_newest.BaseOffset, LastMarker?.Offset ?? NoOffset);
 
     /// <summary>A list link, maintained by <c>ProducerChain</c>.</summary>
-    internal ProducerStateEntry? Before { get; set; }
+    internal ProducerStateEntry? Previous { get; set; }
 
-    /// <inheritdoc cref="Before"/>
-    internal ProducerStateEntry? After { get; set; }
+    /// <inheritdoc cref="Previous"/>
+    internal ProducerStateEntry? Next { get; set; }
 
     internal void Clear() => (_count, _newest) = (0, new(0, -1, default, default, default, -1));
 

@@ -29,7 +29,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
     private readonly Dictionary<long, ProducerStateEntry> _producers = [];
 
     // Each producer is in one list: _silent, ordered by last write, or _inTransaction, ordered by the transaction's first offset.
-    private readonly ProducerChain _silent = new();
+    private readonly ProducerChain _byLastAppend = new();
     private readonly ProducerChain _inTransaction = new();
     private long _producersBytes;
     private long _lastAppendTimeMs = long.MinValue;
@@ -57,7 +57,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         .Select(static p => p.Describe());
 
     /// <summary>Adds the base offsets of the batches and markers that the table refers to, in no particular order.</summary>
-    internal void ListRememberedOffsets(List<Offset> into)
+    internal void ListRetainedOffsets(List<Offset> into)
     {
         foreach (var producer in _producers.Values) producer.ListOffsets(into);
     }
@@ -97,7 +97,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
             : null;
 
     /// <summary>True if the producer has unexpired state in any epoch.</summary>
-    internal bool Knows(long producerId, long nowMs) => _producers.TryGetValue(producerId, out var producer) && !IsExpired(producer, nowMs);
+    internal bool IsKnown(long producerId, long nowMs) => _producers.TryGetValue(producerId, out var producer) && !IsExpired(producer, nowMs);
 
     /// <summary>Records an appended batch.</summary>
     /// <param name="entry">The batch's log entry.</param>
@@ -141,22 +141,22 @@ internal sealed class ProducerTable(ProducerLimits limits)
     {
         _inTransaction.Remove(producer);
         producer.TransactionFirstOffset = producer.TransactionLastOffset = ProducerStateEntry.NoOffset;
-        _silent.Add(producer);
+        _byLastAppend.Add(producer);
     }
 
     /// <summary>Removes the producers that have expired at <paramref name="nowMs"/>. Needed for idle partitions, where no append does so.</summary>
-    internal void ForgetExpired(long nowMs)
+    internal void RemoveExpired(long nowMs)
     {
         foreach (var producer in _producers.Values)
         {
-            if (IsExpired(producer, nowMs)) Forget(producer);
+            if (IsExpired(producer, nowMs)) RemoveProducer(producer);
         }
     }
 
     internal void Clear()
     {
         _producers.Clear();
-        _silent.Clear();
+        _byLastAppend.Clear();
         _inTransaction.Clear();
         (_producersBytes, HasTransactions) = (0, false);
         _lastAppendTimeMs = long.MinValue;
@@ -171,7 +171,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// </summary>
     internal void WriteTo(IBufferWriter<byte> output)
     {
-        ForgetExpired(_lastAppendTimeMs);
+        RemoveExpired(_lastAppendTimeMs);
         var span = output.GetSpan(SnapshotHeadBytes);
         span[0] = HasTransactions ? SnapshotVersionWithTransactions : SnapshotVersion;
         BinaryPrimitives.WriteInt64LittleEndian(span[1..], _lastAppendTimeMs);
@@ -207,7 +207,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
         }
 
         // Releases without a limit may have written more producers than this one keeps.
-        MakeRoom();
+        EvictExcess();
         return input.Length - rest.Length;
     }
 
@@ -224,7 +224,7 @@ internal sealed class ProducerTable(ProducerLimits limits)
     {
         // Use the last time, not the maximum. Otherwise every producer would look expired after a fast clock was corrected.
         _lastAppendTimeMs = appendTimeMs;
-        while (_silent.First is { } silent && IsExpired(silent, _lastAppendTimeMs)) Forget(silent);
+        while (_byLastAppend.First is { } oldest && IsExpired(oldest, _lastAppendTimeMs)) RemoveProducer(oldest);
     }
 
     /// <summary>The producer of the entry that was just appended, detached until <see cref="EndWrite"/>.</summary>
@@ -242,17 +242,17 @@ internal sealed class ProducerTable(ProducerLimits limits)
     private void EndWrite(ProducerStateEntry producer, bool isNew)
     {
         Attach(producer);
-        if (isNew) MakeRoom(limits.IsCrowded ? Math.Min(2, _producers.Count - ProducerLimits.PartitionShare) : 0);
+        if (isNew) EvictExcess(limits.IsOverBrokerLimit ? Math.Min(2, _producers.Count - ProducerLimits.PartitionShare) : 0);
     }
 
     /// <summary>Evicts the least recently active producers: all above the partition limit, and at least <paramref name="count"/>.</summary>
-    private void MakeRoom(int count = 0)
+    private void EvictExcess(int count = 0)
     {
         var excess = Math.Max(_producers.Count - ProducerLimits.PartitionMax, count);
-        for (; excess > 0 && _silent.First is { } silent; excess--) Forget(silent);
+        for (; excess > 0 && _byLastAppend.First is { } oldest; excess--) RemoveProducer(oldest);
     }
 
-    private void Forget(ProducerStateEntry producer)
+    private void RemoveProducer(ProducerStateEntry producer)
     {
         Detach(producer);
         _producers.Remove(producer.Id);
@@ -263,13 +263,13 @@ internal sealed class ProducerTable(ProducerLimits limits)
     /// </summary>
     private void Attach(ProducerStateEntry producer)
     {
-        if (!producer.IsInTransaction) _silent.Add(producer);
+        if (!producer.IsInTransaction) _byLastAppend.Add(producer);
         _producersBytes += producer.SnapshotBytes;
     }
 
     private void Detach(ProducerStateEntry producer)
     {
-        if (!producer.IsInTransaction) _silent.Remove(producer);
+        if (!producer.IsInTransaction) _byLastAppend.Remove(producer);
         _producersBytes -= producer.SnapshotBytes;
     }
 }

@@ -22,7 +22,7 @@ public enum ReadStatus : byte
     StorageError,
 
     /// <summary>The records at this offset are corrupt, and no other replica has them. Other offsets are still readable.</summary>
-    Damaged,
+    Corrupt,
 
     /// <summary>The topic was deleted, or the broker is stopping.</summary>
     Closed,

@@ -15,7 +15,7 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
     private bool _isTargetKnown;
 
     /// <summary>True while this replica is the leader and the members differ from the target.</summary>
-    internal bool IsUnderWay { get; private set; }
+    internal bool IsInProgress { get; private set; }
 
     /// <summary>See <see cref="ReassignmentStep.AwaitedVoters"/>, as of the last tick.</summary>
     internal IReadOnlyList<Member> AwaitedVoters { get; private set; } = [];
@@ -33,16 +33,16 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
     internal void TakeStep()
     {
         var step = _isTargetKnown && _node.IsLeader ? NextStep() : new ReassignmentStep(ReassignmentStepKind.Done);
-        SetUnderWay(step.Kind != ReassignmentStepKind.Done);
+        SetInProgress(step.Kind != ReassignmentStepKind.Done);
         AwaitedVoters = step.AwaitedVoters ?? [];
-        replica.Handover.LeaveTo(step.Kind == ReassignmentStepKind.HandOver ? _target! : []);
-        if (!IsUnderWay) return;
+        replica.Handover.SetSuccessors(step.Kind == ReassignmentStepKind.HandOver ? _target! : []);
+        if (!IsInProgress) return;
         _node.LearnerBytesPerTick = services.LearnerBytesPerTick;
         if (step.Change is { } change) _node.ProposeConfiguration(change, replica.NowMs);
     }
 
     /// <summary>Called when this replica loses leadership. The next leader continues the reassignment.</summary>
-    internal void LeadershipEnded() => SetUnderWay(false);
+    internal void LeadershipEnded() => SetInProgress(false);
 
     private ReassignmentStep NextStep()
     {
@@ -69,26 +69,26 @@ internal sealed class ReassignmentDriver(RaftReplica replica, ReplicationService
 
     private bool IsUnreachable(Member member) => _node.TryGetProgress(member.Node, out var progress) && progress.IsUnreachable;
 
-    private void SetUnderWay(bool isUnderWay)
+    private void SetInProgress(bool isInProgress)
     {
-        if (isUnderWay == IsUnderWay) return;
-        IsUnderWay = isUnderWay;
-        services.CountMove(isUnderWay ? 1 : -1);
+        if (isInProgress == IsInProgress) return;
+        IsInProgress = isInProgress;
+        services.CountReassignment(isInProgress ? 1 : -1);
     }
 
-    private sealed class SetTargetOperation(ReassignmentDriver move, ImmutableArray<Member>? target) : ReplicaOperation
+    private sealed class SetTargetOperation(ReassignmentDriver driver, ImmutableArray<Member>? target) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            Take();
-            if (!replica.Node.IsLeader || move.NextStep().Kind == ReassignmentStepKind.Done) return;
+            ApplyTarget();
+            if (!replica.Node.IsLeader || driver.NextStep().Kind == ReassignmentStepKind.Done) return;
             replica.Node.Wake();
-            move.TakeStep();
+            driver.TakeStep();
         }
 
         // Store the target anyway, so that the reopened replica inherits it.
-        internal override void Abandon(RaftReplica replica) => Take();
+        internal override void Abandon(RaftReplica replica) => ApplyTarget();
 
-        private void Take() => (move._target, move._isTargetKnown) = (target is { } members ? [.. members] : null, true);
+        private void ApplyTarget() => (driver._target, driver._isTargetKnown) = (target is { } members ? [.. members] : null, true);
     }
 }

@@ -45,7 +45,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
         if (target is null)
             return current.Learners.Count == 0 ? new(ReassignmentStepKind.Done) : Propose(remove: [.. current.Learners.Select(m => m.Node)]);
 
-        if (BringWitness(current, target, isCaughtUp) is { } first) return first;
+        if (PlanWitnessStep(current, target, isCaughtUp) is { } first) return first;
 
         // Remove a member with an outdated UUID (a wiped disk, or a witness becoming a full replica) before adding it with its new UUID.
         var wrong = current.AllMembers()
@@ -65,7 +65,7 @@ internal readonly record struct ReassignmentStep(ReassignmentStepKind Kind, Raft
     }
 
     /// <summary>Returns the next step in adding a new witness and removing the old witness; null if none is needed or possible yet.</summary>
-    private static ReassignmentStep? BringWitness(RaftConfiguration current, IReadOnlyList<Member> target, Func<Member, bool> isCaughtUp)
+    private static ReassignmentStep? PlanWitnessStep(RaftConfiguration current, IReadOnlyList<Member> target, Func<Member, bool> isCaughtUp)
     {
         // An odd number of full replicas needs no witness, and adding one would make the voter count even.
         if (current.Voters.Count(static v => !v.IsWitness) % 2 == 1) return null;

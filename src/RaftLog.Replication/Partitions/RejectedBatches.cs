@@ -10,7 +10,7 @@ namespace RaftLog.Replication.Partitions;
 internal sealed class RejectedBatches(TimeProvider time)
 {
     /// <summary>The time to wait for a retry. If the client has given up, the gap must eventually be reported.</summary>
-    internal static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(10);
+    internal static readonly TimeSpan Expiration = TimeSpan.FromSeconds(10);
 
     /// <summary>The maximum number of tracked producers. The table is cleared when it is full.</summary>
     internal const int ProducersMax = 1024;
@@ -27,9 +27,9 @@ internal sealed class RejectedBatches(TimeProvider time)
     internal bool Has(in ProducedBatch batch)
     {
         if (!_rows.TryGetValue(batch.ProducerId, out var row) || !IsCurrent(row, batch.ProducerEpoch)) return false;
-        foreach (var refused in row.Batches)
+        foreach (var rejected in row.Batches)
         {
-            if (refused.BaseSequence == batch.BaseSequence) return true;
+            if (rejected.BaseSequence == batch.BaseSequence) return true;
         }
 
         return false;
@@ -55,22 +55,22 @@ internal sealed class RejectedBatches(TimeProvider time)
         row.At = time.GetTimestamp();
         row.Batches.RemoveAll(b => b.BaseSequence == baseSequence);
         if (row.Batches.Count == BatchesMax) row.Batches.Remove(Earliest(row));
-        row.Batches.Add(new Refused(baseSequence, status));
+        row.Batches.Add(new Rejection(baseSequence, status));
     }
 
     /// <summary>Returns the error for <paramref name="batch"/> if it follows a rejected batch, or null if the normal checks apply.</summary>
     /// <param name="batch">The batch about to be appended.</param>
     /// <param name="lastSequence">The last sequence number in the log for this producer and epoch, or null.</param>
-    internal ProduceStatus? RefusalOf(in ProducedBatch batch, int? lastSequence)
+    internal ProduceStatus? RejectionOf(in ProducedBatch batch, int? lastSequence)
     {
         if (!_rows.TryGetValue(batch.ProducerId, out var row)) return null;
 
         // Batches that were appended since, perhaps by another leader, are no longer missing.
-        if (lastSequence is { } last) row.Batches.RemoveAll(b => !IsBehind(b.BaseSequence, last));
+        if (lastSequence is { } last) row.Batches.RemoveAll(b => !IsAfter(b.BaseSequence, last));
         if (row.Batches.Count > 0 && IsCurrent(row, batch.ProducerEpoch))
         {
             var first = Earliest(row);
-            if (IsBehind(batch.BaseSequence, first.BaseSequence)) return first.Status;
+            if (IsAfter(batch.BaseSequence, first.BaseSequence)) return first.Status;
         }
 
         // The batch is the retry or has another epoch, or the rejection has expired.
@@ -79,20 +79,20 @@ internal sealed class RejectedBatches(TimeProvider time)
     }
 
     /// <summary>True when <paramref name="sequence"/> comes after <paramref name="other"/>; sequences wrap around (KIP-98).</summary>
-    internal static bool IsBehind(int sequence, int other) => sequence != other && ((sequence - other) & int.MaxValue) < 1 << 30;
+    internal static bool IsAfter(int sequence, int other) => sequence != other && ((sequence - other) & int.MaxValue) < 1 << 30;
 
-    private static Refused Earliest(Row row)
+    private static Rejection Earliest(Row row)
     {
         var earliest = row.Batches[0];
         foreach (var batch in row.Batches)
         {
-            if (IsBehind(earliest.BaseSequence, batch.BaseSequence)) earliest = batch;
+            if (IsAfter(earliest.BaseSequence, batch.BaseSequence)) earliest = batch;
         }
 
         return earliest;
     }
 
-    private bool IsCurrent(Row row, short epoch) => row.Epoch == epoch && time.GetElapsedTime(row.At) <= KeptFor;
+    private bool IsCurrent(Row row, short epoch) => row.Epoch == epoch && time.GetElapsedTime(row.At) <= Expiration;
 
     private sealed class Row(short epoch)
     {
@@ -100,8 +100,8 @@ internal sealed class RejectedBatches(TimeProvider time)
 
         internal long At { get; set; }
 
-        internal List<Refused> Batches { get; } = [];
+        internal List<Rejection> Batches { get; } = [];
     }
 
-    private readonly record struct Refused(int BaseSequence, ProduceStatus Status);
+    private readonly record struct Rejection(int BaseSequence, ProduceStatus Status);
 }

@@ -8,22 +8,22 @@ namespace RaftLog.Replication.Partitions;
 /// <param name="LastIndex">The last log index.</param>
 /// <param name="AckableIndex">The highest index that is on the replica's disk.</param>
 /// <param name="InSync">The ISR; empty on a non-leader.</param>
-/// <param name="IsCatchUpHeldBack">True if the leader is throttling learner catch-up.</param>
-/// <param name="Moves">The number of reassignments that share this broker's learner bandwidth.</param>
-public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex AckableIndex, IReadOnlyList<NodeId> InSync, bool IsCatchUpHeldBack, int Moves)
+/// <param name="IsCatchUpThrottled">True if the leader is throttling learner catch-up.</param>
+/// <param name="Reassignments">The number of reassignments that share this broker's learner bandwidth.</param>
+public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex AckableIndex, IReadOnlyList<NodeId> InSync, bool IsCatchUpThrottled, int Reassignments)
 {
     /// <summary>The brokers that a leader's reassignment waits for, because its next step would leave no quorum without them.</summary>
     public IReadOnlyList<NodeId> AwaitedVoters { get; init; } = [];
 
     /// <summary>Thread-safe.</summary>
-    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, ReassignmentDriver move)
+    internal static Task<ReplicaInspection> TakeAsync(RaftReplica replica, ReplicationServices services, ReassignmentDriver reassignment)
     {
-        var operation = new Operation(services, move);
+        var operation = new Operation(services, reassignment);
         replica.Post(operation);
         return operation.Task;
     }
 
-    private sealed class Operation(ReplicationServices services, ReassignmentDriver move) : ReplicaOperation
+    private sealed class Operation(ReplicationServices services, ReassignmentDriver reassignment) : ReplicaOperation
     {
         private readonly TaskCompletionSource<ReplicaInspection> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -31,22 +31,22 @@ public sealed record ReplicaInspection(bool Leads, LogIndex LastIndex, LogIndex 
 
         internal override void Execute(RaftReplica replica)
         {
-            var (inSync, isHeldBack) = (new List<NodeId>(), false);
+            var (inSync, isThrottled) = (new List<NodeId>(), false);
             foreach (ref readonly var peer in replica.Members.CopyProgress())
             {
                 if (replica.Members.IsInSync(peer)) inSync.Add(peer.Member.Node);
-                isHeldBack |= peer.IsHeldBack;
+                isThrottled |= peer.IsHeldBack;
             }
 
             var node = replica.Node;
-            _completion.TrySetResult(new(replica.Members.LeadsLivingMajority, node.LastIndex, node.AckableIndex, inSync, isHeldBack, services.Moves)
+            _completion.TrySetResult(new(replica.Members.IsLeaderWithLiveQuorum, node.LastIndex, node.AckableIndex, inSync, isThrottled, services.Reassignments)
             {
-                AwaitedVoters = [.. move.AwaitedVoters.Select(static voter => voter.Node)],
+                AwaitedVoters = [.. reassignment.AwaitedVoters.Select(static voter => voter.Node)],
             });
         }
 
         internal override void Abandon(RaftReplica replica) => _completion.TrySetResult(new(false, default, default, [], false, 0));
 
-        internal override void Threw(RaftReplica replica) => Abandon(replica);
+        internal override void OnException(RaftReplica replica) => Abandon(replica);
     }
 }

@@ -71,10 +71,10 @@ internal readonly struct TimestampSearch(PartitionLog log, Offset start, Offset 
                     log.Read(from, until, 1, atLeastOne: true, batches);
                 return batches;
             }
-            catch (LogCorruptException e) when (e.Damage.EndOffset > from)
+            catch (LogCorruptException e) when (e.Corruption.EndOffset > from)
             {
                 // Skip the corrupt range.
-                from = e.Damage.EndOffset;
+                from = e.Corruption.EndOffset;
             }
         }
 

@@ -32,7 +32,7 @@ public sealed class TransactionVerification : IDeferred
     internal List<PendingProduce> Waiting { get; } = [];
 
     /// <summary>True if a marker may have ended the transaction since the coordinator verified it; pump only.</summary>
-    internal bool IsOvertaken { get; set; }
+    internal bool IsStale { get; set; }
 
     /// <summary>Completes the verification. Thread-safe; only the first call counts.</summary>
     /// <param name="status">
@@ -52,6 +52,6 @@ public sealed class TransactionVerification : IDeferred
             // The replica has stopped and has already failed the waiting batches.
         }
 
-        internal override void Threw(RaftReplica replica) => verification._queue.ReleaseThrew();
+        internal override void OnException(RaftReplica replica) => verification._queue.OnReleaseException();
     }
 }

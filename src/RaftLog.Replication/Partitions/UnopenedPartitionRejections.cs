@@ -21,19 +21,19 @@ internal sealed class UnopenedPartitionRejections(TimeProvider time)
         if (producerId < 0) return;
         lock (_gate)
         {
-            if (!_byPartition.TryGetValue(partition, out var refused))
+            if (!_byPartition.TryGetValue(partition, out var rejected))
             {
                 if (_byPartition.Count == PartitionsMax) _byPartition.Clear();
-                _byPartition.Add(partition, refused = new RejectedBatches(time));
+                _byPartition.Add(partition, rejected = new RejectedBatches(time));
             }
 
-            refused.Add(producerId, epoch, baseSequence, ProduceStatus.NotLeader);
+            rejected.Add(producerId, epoch, baseSequence, ProduceStatus.NotLeader);
         }
     }
 
     /// <summary>Removes and returns the rejections of a partition that is now open. The caller takes exclusive ownership.</summary>
     internal RejectedBatches Take(RaftGroupId partition)
     {
-        lock (_gate) return _byPartition.Remove(partition, out var refused) ? refused : new RejectedBatches(time);
+        lock (_gate) return _byPartition.Remove(partition, out var rejected) ? rejected : new RejectedBatches(time);
     }
 }

@@ -17,27 +17,27 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
     /// <summary>The minimum size charged per batch, since each batch may have its own verification request.</summary>
     internal const int BatchBytesMin = 4 << 10;
 
-    private readonly Dictionary<long, TransactionVerification> _asked = [];
+    private readonly Dictionary<long, TransactionVerification> _pending = [];
     private long _bytes;
 
-    internal bool IsEmpty => _asked.Count == 0;
+    internal bool IsEmpty => _pending.Count == 0;
 
     /// <summary>Returns true if the batch is now held for verification, or was rejected because too many bytes are held.</summary>
     internal bool TryHold(PendingProduce produce, ITransactionVerifier verifier, long nowMs)
     {
         var batch = produce.Batch;
-        var isAsked = _asked.TryGetValue(batch.ProducerId, out var verification);
-        if (!isAsked && (produce.VerifiedIn == partition.Replica.Node.Term || !MayOpenTransaction(batch, nowMs))) return false;
+        var isPending = _pending.TryGetValue(batch.ProducerId, out var verification);
+        if (!isPending && (produce.VerifiedIn == partition.Replica.Node.Term || !MayOpenTransaction(batch, nowMs))) return false;
         if (_bytes >= BytesMax)
         {
-            queue.Refuse(produce, ProduceStatus.Unverified);
+            queue.Reject(produce, ProduceStatus.Unverified);
             return true;
         }
 
         if (verification is null)
         {
             verification = new TransactionVerification(partition, queue, verifier, batch.ProducerId, batch.ProducerEpoch);
-            _asked.Add(batch.ProducerId, verification);
+            _pending.Add(batch.ProducerId, verification);
             partition.Replica.Defer(verification);
         }
 
@@ -53,23 +53,23 @@ internal sealed class VerificationGuard(Partition partition, ProduceQueue queue,
     /// </summary>
     internal void MarkerAppended(in TransactionMarker marker, MarkerKind kind)
     {
-        if (!_asked.TryGetValue(marker.ProducerId, out var verification)) return;
-        verification.IsOvertaken |= kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > verification.ProducerEpoch;
+        if (!_pending.TryGetValue(marker.ProducerId, out var verification)) return;
+        verification.IsStale |= kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > verification.ProducerEpoch;
     }
 
     /// <summary>Ends a verification and passes its batches to the caller. Returns false if it was already completed or canceled.</summary>
     internal bool TryEnd(TransactionVerification verification)
     {
-        if (_asked.GetValueOrDefault(verification.ProducerId) != verification) return false;
+        if (_pending.GetValueOrDefault(verification.ProducerId) != verification) return false;
         foreach (var produce in verification.Waiting) _bytes -= BytesOf(produce);
-        return _asked.Remove(verification.ProducerId);
+        return _pending.Remove(verification.ProducerId);
     }
 
     /// <summary>Cancels all verifications and returns their batches.</summary>
     internal List<PendingProduce> TakeAll()
     {
-        List<PendingProduce> waiting = [.. _asked.Values.SelectMany(static verification => verification.Waiting)];
-        _asked.Clear();
+        List<PendingProduce> waiting = [.. _pending.Values.SelectMany(static verification => verification.Waiting)];
+        _pending.Clear();
         _bytes = 0;
         return waiting;
     }

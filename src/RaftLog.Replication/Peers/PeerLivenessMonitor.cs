@@ -19,8 +19,8 @@ internal sealed class PeerLivenessMonitor
     private readonly IPeerTransport _transport;
     private readonly ReplicationOptions _options;
     private readonly Dormancy _dormancy;
-    private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _sleepers = [];
-    private readonly Dictionary<NodeId, long> _brokenSince = [];
+    private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _quiesced = [];
+    private readonly Dictionary<NodeId, long> _disconnectedSince = [];
     private readonly Dictionary<NodeId, Guid> _incarnations = [];
     private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
     private readonly List<(NodeId To, SleepDigest Digest)> _heartbeats = [];
@@ -46,7 +46,7 @@ internal sealed class PeerLivenessMonitor
     /// <summary>False until the other brokers are known. Until then no group quiesces, and no broker is considered dead.</summary>
     internal bool IsWatching => Volatile.Read(ref _isWatching);
 
-    internal int SleepingCount
+    internal int QuiescedCount
     {
         get
         {
@@ -88,24 +88,24 @@ internal sealed class PeerLivenessMonitor
         {
             Volatile.Write(ref _now, _now + 1);
             _dormancy.Tick();
-            LoseBroken();
+            ExpireDisconnected();
             changed = RefreshAlive(ref lost);
             TakeWakes(ref wakes);
             GatherHeartbeats();
         }
 
         foreach (var (to, digest) in _heartbeats) _transport.SendHeartbeat(to, digest);
-        Act(wakes, lost, changed);
+        Notify(wakes, lost, changed);
     }
 
-    internal void Heard(NodeId from, Guid incarnation, SleepDigest digest)
+    internal void OnHeartbeat(NodeId from, Guid incarnation, SleepDigest digest)
     {
         List<Wake>? wakes = null;
         List<NodeId>? lost = null;
         bool changed;
         lock (_gate)
         {
-            _brokenSince.Remove(from);
+            _disconnectedSince.Remove(from);
 
             // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced groups.
             var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
@@ -121,37 +121,37 @@ internal sealed class PeerLivenessMonitor
             TakeWakes(ref wakes);
         }
 
-        Act(wakes, lost, changed);
+        Notify(wakes, lost, changed);
     }
 
     /// <summary>
     /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead before the normal timeout.
     /// </summary>
-    internal void ConnectionBroke(NodeId peer)
+    internal void OnConnectionLost(NodeId peer)
     {
-        lock (_gate) _brokenSince.TryAdd(peer, _now);
+        lock (_gate) _disconnectedSince.TryAdd(peer, _now);
     }
 
     /// <summary>
     /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not known to be alive.
     /// </summary>
-    internal bool FollowerSleeps(RaftReplica group, long nap, NodeId leader, Guid incarnation, in SleepTie tie)
+    internal bool TryQuiesceFollower(RaftReplica group, long quiesceEpoch, NodeId leader, Guid incarnation, in SleepTie tie)
     {
         lock (_gate)
         {
             if (!_isWatching || !_dormancy.FollowerSleeps(leader, incarnation, tie)) return false;
-            _sleepers[tie.Group] = (group, nap);
+            _quiesced[tie.Group] = (group, quiesceEpoch);
             return true;
         }
     }
 
     /// <summary>Registers a quiesced leader, from its pump.</summary>
-    internal void LeaderSleeps(RaftReplica group, long nap, in SleepTie tie, IReadOnlyList<NodeId> followers)
+    internal void QuiesceLeader(RaftReplica group, long quiesceEpoch, in SleepTie tie, IReadOnlyList<NodeId> followers)
     {
         lock (_gate)
         {
             _dormancy.LeaderSleeps(tie, followers);
-            _sleepers[tie.Group] = (group, nap);
+            _quiesced[tie.Group] = (group, quiesceEpoch);
         }
     }
 
@@ -161,7 +161,7 @@ internal sealed class PeerLivenessMonitor
         lock (_gate)
         {
             _dormancy.Forget(group);
-            _sleepers.Remove(group);
+            _quiesced.Remove(group);
         }
     }
 
@@ -171,12 +171,12 @@ internal sealed class PeerLivenessMonitor
         lock (_gate) _dormancy.Validate();
     }
 
-    private void LoseBroken()
+    private void ExpireDisconnected()
     {
-        foreach (var (peer, since) in _brokenSince)
+        foreach (var (peer, since) in _disconnectedSince)
         {
-            if (_now - since < _options.BrokenSilenceTicks) continue;
-            _brokenSince.Remove(peer);
+            if (_now - since < _options.DisconnectTimeoutTicks) continue;
+            _disconnectedSince.Remove(peer);
             _dormancy.Lose(peer);
         }
     }
@@ -212,7 +212,7 @@ internal sealed class PeerLivenessMonitor
         wakes ??= [];
         foreach (var wake in taken)
         {
-            if (_sleepers.Remove(wake.Group, out var sleeper)) wakes.Add(new Wake(sleeper.Group, sleeper.Nap, wake.Cause));
+            if (_quiesced.Remove(wake.Group, out var quiesced)) wakes.Add(new Wake(quiesced.Group, quiesced.Nap, wake.Cause));
         }
     }
 
@@ -224,11 +224,11 @@ internal sealed class PeerLivenessMonitor
         foreach (var peer in _peers) _heartbeats.Add((peer, _dormancy.DigestTowards(peer)));
     }
 
-    private void Act(List<Wake>? wakes, List<NodeId>? lost, bool changed)
+    private void Notify(List<Wake>? wakes, List<NodeId>? lost, bool changed)
     {
         if (wakes is not null)
         {
-            foreach (var (group, nap, cause) in wakes) group.Sleep.WakeUp(nap, cause);
+            foreach (var (group, quiesceEpoch, cause) in wakes) group.Quiescence.WakeUp(quiesceEpoch, cause);
         }
 
         if (lost is not null)
@@ -239,7 +239,7 @@ internal sealed class PeerLivenessMonitor
         if (changed) LivenessChanged?.Invoke();
     }
 
-    private readonly record struct Wake(RaftReplica Group, long Nap, SleepWakeCause Cause);
+    private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, SleepWakeCause Cause);
 
     private sealed class NodeOrder : IComparer<NodeId>
     {

@@ -40,18 +40,18 @@ internal sealed class CorruptSegment
     internal Action<bool>? Discarding { get; set; }
 
     /// <summary>Records corruption found by a read. Returns false if it was already known.</summary>
-    internal bool Add(LogCorruption damage)
+    internal bool Add(LogCorruption corruption)
     {
-        if (damage.NextIndex <= damage.Index)
+        if (corruption.NextIndex <= corruption.Index)
         {
-            var wasKnown = HasBadStructure || damage.Kind == CorruptionKind.BadEntry;
-            HasBadStructure |= damage.Kind != CorruptionKind.BadEntry;
+            var wasKnown = HasBadStructure || corruption.Kind == CorruptionKind.BadEntry;
+            HasBadStructure |= corruption.Kind != CorruptionKind.BadEntry;
             return !wasKnown;
         }
 
         // One range is enough until the scan, which finds all of them.
-        if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Damage, damage))) return false;
-        Insert(damage);
+        if ((ScannedIn is null && _ranges.Count > 0) || _ranges.Exists(range => Overlap(range.Corruption, corruption))) return false;
+        Insert(corruption);
         return true;
     }
 
@@ -59,27 +59,27 @@ internal sealed class CorruptSegment
     internal void SetRanges(IEnumerable<LogCorruption> found)
     {
         _ranges.Clear();
-        foreach (var damage in found)
+        foreach (var corruption in found)
         {
-            if (_ranges is [.., var last] && last.Damage.NextIndex == damage.Index) _ranges[^1] = new Range(EndingAt(last.Damage, damage.NextIndex, damage.EndOffset));
-            else _ranges.Add(new Range(damage));
+            if (_ranges is [.., var last] && last.Corruption.NextIndex == corruption.Index) _ranges[^1] = new Range(EndingAt(last.Corruption, corruption.NextIndex, corruption.EndOffset));
+            else _ranges.Add(new Range(corruption));
         }
     }
 
     /// <summary>
-    /// Records the fetch result for the start of <paramref name="damage"/>. Entries with a different result are split into a separate range.
+    /// Records the fetch result for the start of <paramref name="corruption"/>. Entries with a different result are split into a separate range.
     /// </summary>
     /// <returns>The range that starts there.</returns>
-    internal Range Note(LogCorruption damage, in FetchResult result)
+    internal Range RecordResult(LogCorruption corruption, in FetchResult result)
     {
-        SplitAt(damage.Index, damage.Offset);
-        var range = RangeAt(damage.Index) ?? Insert(damage);
-        if (result.FirstAvailable is var (index, offset) && SplitAt(index, offset)) range = RangeAt(damage.Index)!;
-        range.Note(result);
+        SplitAt(corruption.Index, corruption.Offset);
+        var range = RangeAt(corruption.Index) ?? Insert(corruption);
+        if (result.FirstAvailable is var (index, offset) && SplitAt(index, offset)) range = RangeAt(corruption.Index)!;
+        range.RecordResult(result);
         return range;
     }
 
-    internal Range? RangeAt(LogIndex index) => _ranges.Find(range => range.Damage.Index <= index && index < range.Damage.NextIndex);
+    internal Range? RangeAt(LogIndex index) => _ranges.Find(range => range.Corruption.Index <= index && index < range.Corruption.NextIndex);
 
     /// <summary>Completes any pending discard request. A failed discard is never retried automatically.</summary>
     internal void EndDiscarding(bool isDone)
@@ -90,30 +90,30 @@ internal sealed class CorruptSegment
         discarding?.Invoke(isDone);
     }
 
-    private Range Insert(LogCorruption damage)
+    private Range Insert(LogCorruption corruption)
     {
-        var added = new Range(damage);
-        _ranges.RemoveAll(range => Overlap(range.Damage, damage));
-        _ranges.Insert(_ranges.FindLastIndex(range => range.Damage.Index < damage.Index) + 1, added);
+        var added = new Range(corruption);
+        _ranges.RemoveAll(range => Overlap(range.Corruption, corruption));
+        _ranges.Insert(_ranges.FindLastIndex(range => range.Corruption.Index < corruption.Index) + 1, added);
         return added;
     }
 
     private bool SplitAt(LogIndex index, Offset offset)
     {
-        if (RangeAt(index) is not { } whole || whole.Damage.Index == index) return false;
-        Insert(EndingAt(whole.Damage, index, offset));
-        Insert(whole.Damage with { Index = index, Offset = offset });
+        if (RangeAt(index) is not { } whole || whole.Corruption.Index == index) return false;
+        Insert(EndingAt(whole.Corruption, index, offset));
+        Insert(whole.Corruption with { Index = index, Offset = offset });
         return true;
     }
 
-    private static LogCorruption EndingAt(LogCorruption damage, LogIndex nextIndex, Offset endOffset) => damage with { NextIndex = nextIndex, EndOffset = endOffset };
+    private static LogCorruption EndingAt(LogCorruption corruption, LogIndex nextIndex, Offset endOffset) => corruption with { NextIndex = nextIndex, EndOffset = endOffset };
 
     private static bool Overlap(LogCorruption one, LogCorruption other) => one.Index < other.NextIndex && other.Index < one.NextIndex;
 
     /// <summary>A corrupt range and its last fetch result.</summary>
-    internal sealed class Range(LogCorruption damage)
+    internal sealed class Range(LogCorruption corruption)
     {
-        internal LogCorruption Damage => damage;
+        internal LogCorruption Corruption => corruption;
 
         internal CorruptRangeStatus Status { get; private set; }
 
@@ -124,13 +124,13 @@ internal sealed class CorruptSegment
         /// <summary>True if a replica sent the first entries when it was last asked.</summary>
         internal bool IsAvailable { get; private set; }
 
-        internal void Note(in FetchResult result)
+        internal void RecordResult(in FetchResult result)
         {
             (Awaited, IsAvailable) = (result.Awaited, result.Block is not null);
             Status = IsAvailable ? CorruptRangeStatus.Repairing : Awaited.Count > 0 ? CorruptRangeStatus.AwaitingReplicas : CorruptRangeStatus.Lost;
             IsDiscarded &= Status == CorruptRangeStatus.Lost;
         }
 
-        internal CorruptRange Describe() => new(damage.Offset, damage.EndOffset, Status, damage.Path, damage.Problem) { AwaitedBrokers = Awaited };
+        internal CorruptRange Describe() => new(corruption.Offset, corruption.EndOffset, Status, corruption.Path, corruption.Problem) { AwaitedBrokers = Awaited };
     }
 }

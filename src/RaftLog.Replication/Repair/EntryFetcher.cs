@@ -12,7 +12,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Replicas that have sent messages. They are also tried, because a closed replica may not know the current members.</summary>
-    private readonly List<Member> _heard = [];
+    private readonly List<Member> _discoveredSources = [];
     private NodeId _lastSource = NodeId.None;
     private long _sequence;
     private Fetch? _fetch;
@@ -20,8 +20,8 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     /// <summary>Adds a replica to ask; false if it was added before.</summary>
     internal bool AddSource(Member source)
     {
-        if (_heard.Contains(source)) return false;
-        _heard.Add(source);
+        if (_discoveredSources.Contains(source)) return false;
+        _discoveredSources.Add(source);
         return true;
     }
 
@@ -34,30 +34,30 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         var isCertain = range.NextIndex > log.LastIndex || log.TermAt(range.Index - 1) == log.TermAt(range.NextIndex);
         var cleanedEnd = CleanedEnd() is var end && range.Offset < end ? end : Offset.Zero;
         var request = new RepairRequest(range.Index, range.NextIndex - 1, isCertain ? null : (range.NextIndex, log.TermAt(range.NextIndex)), cleanedEnd);
-        var sources = replica.Node.Configuration.AllMembers().Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? []).Concat(_heard)
+        var sources = replica.Node.Configuration.AllMembers().Concat(replica.Corruption.KnownMembers?.Configuration.AllMembers() ?? []).Concat(_discoveredSources)
             .Where(member => !member.IsWitness && member.Node != replica.Node.SelfId)
             .Distinct()
             .OrderBy(member => member.Node != _lastSource);
         _fetch = new Fetch(range, request, new Queue<Member>(sources), done);
-        AskNext(_fetch);
+        RequestFromNext(_fetch);
     }
 
     /// <summary>Handles a <see cref="RaftMessageKind.RepairResponse"/>. Its chunk is borrowed for the call.</summary>
     internal void OnResponse(in RaftMessage message)
     {
-        if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Asked) return;
-        if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryTake(fetch, block)) return;
+        if (_fetch is not { } fetch || message.Sequence != _sequence || message.From != fetch.Source) return;
+        if (message.Chunk is { } chunk && EntryBlock.TryDecode(chunk.Span) is { } block && TryAccept(fetch, block)) return;
         fetch.IsTrimmedElsewhere |= message is { Rejected: true, SnapshotDone: true };
-        if (message.Urgent) fetch.Awaited.Add(fetch.Asked);
-        AskNext(fetch);
+        if (message.Urgent) fetch.Awaited.Add(fetch.Source);
+        RequestFromNext(fetch);
     }
 
     /// <summary>Asks the next replica if a response is overdue.</summary>
     internal void CheckTimeout()
     {
-        if (_fetch is not { } fetch || services.Time.GetElapsedTime(fetch.AskedAt) < RequestTimeout) return;
-        fetch.Awaited.Add(fetch.Asked);
-        AskNext(fetch);
+        if (_fetch is not { } fetch || services.Time.GetElapsedTime(fetch.RequestedAt) < RequestTimeout) return;
+        fetch.Awaited.Add(fetch.Source);
+        RequestFromNext(fetch);
     }
 
     /// <summary>A closed replica does not know its compaction progress, so it assumes that all rewritten segments are compacted.</summary>
@@ -69,7 +69,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     }
 
     /// <summary>Completes the fetch if the block begins at the start of the range. Otherwise records where the block begins.</summary>
-    private bool TryTake(Fetch fetch, EntryBlock block)
+    private bool TryAccept(Fetch fetch, EntryBlock block)
     {
         var first = block.Entries[0].Entry;
         var isLater = first.Index > fetch.Range.Index;
@@ -90,7 +90,7 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
             return false;
         }
 
-        _lastSource = fetch.Asked;
+        _lastSource = fetch.Source;
         Finish(fetch, new FetchResult(block, []));
         return true;
     }
@@ -101,17 +101,17 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
         return epochs.TermAt(LogIndex.Max(entry.Index, range.Index)) == entry.Term && epochs.TermAt(LogIndex.Min(entry.LastIndex, range.NextIndex - 1)) == entry.Term;
     }
 
-    private void AskNext(Fetch fetch)
+    private void RequestFromNext(Fetch fetch)
     {
         while (fetch.Sources.TryDequeue(out var source))
         {
-            if (!services.Watch.IsAlive(source.Node))
+            if (!services.Liveness.IsAlive(source.Node))
             {
                 fetch.Awaited.Add(source.Node);
                 continue;
             }
 
-            (fetch.Asked, fetch.AskedAt) = (source.Node, services.Time.GetTimestamp());
+            (fetch.Source, fetch.RequestedAt) = (source.Node, services.Time.GetTimestamp());
             replica.Send(fetch.Request.ToMessage(replica.Node, source, ++_sequence));
             return;
         }
@@ -133,9 +133,9 @@ internal sealed class EntryFetcher(RaftReplica replica, ReplicationServices serv
     {
         internal List<NodeId> Awaited { get; } = [];
 
-        internal NodeId Asked { get; set; }
+        internal NodeId Source { get; set; }
 
-        internal long AskedAt { get; set; }
+        internal long RequestedAt { get; set; }
 
         internal (LogIndex Index, Offset Offset)? FirstAvailable { get; set; }
 

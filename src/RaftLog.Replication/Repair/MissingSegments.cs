@@ -30,7 +30,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     internal bool StartsLate => _logStartOffset < _log.FirstOffset;
 
     /// <summary>Requires a commit in the current term. Until then, a follower restored from a snapshot may not have received the trim.</summary>
-    private bool AreMissing => StartsLate && replica.Health < PartitionHealth.Failed
+    private bool AreMissing => StartsLate && replica.Health < ReplicaHealth.Failed
         && replica.CommitIndex >= _log.FirstIndex - 1 && _log.TermAt(replica.CommitIndex) == replica.Node.Term;
 
     /// <summary>Called after each commit. Retries while segments are missing, because a replica that has them may return or become leader.</summary>
@@ -38,7 +38,7 @@ internal sealed class MissingSegments(RaftReplica replica, ReplicationServices s
     internal void Check(Offset logStartOffset)
     {
         _logStartOffset = logStartOffset;
-        if (_retry is not null || replica.Corruption.Damage?.Kind == CorruptionKind.MissingStart || !AreMissing) return;
+        if (_retry is not null || replica.Corruption.Detected?.Kind == CorruptionKind.MissingStart || !AreMissing) return;
         var node = replica.Node;
         if (node.IsLeader && !_isReported)
         {

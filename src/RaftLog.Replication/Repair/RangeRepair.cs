@@ -18,13 +18,13 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly List<CorruptSegment> _segments = [];
-    private volatile LogCorruption? _damage;
+    private volatile LogCorruption? _corruption;
     private volatile LogCorruption[] _lost = [];
     private RepairAttempt? _attempt;
     private ITimer? _poll;
 
     /// <summary>The first unrepaired corruption, or null. Thread-safe.</summary>
-    internal LogCorruption? Damage => _damage;
+    internal LogCorruption? Corruption => _corruption;
 
     /// <summary>False if there is nothing to repair, or if an attempt has failed since the last new source.</summary>
     internal bool MaySucceed => _segments.Count > 0 && _segments.TrueForAll(static segment => segment.Failures == 0);
@@ -34,15 +34,15 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     private EntryFetcher Fetcher => field ??= new EntryFetcher(replica, services);
 
     /// <summary>True if rewriting one segment can repair this kind of corruption.</summary>
-    internal static bool Handles(LogCorruption damage) => damage.Kind is CorruptionKind.BadEntry or CorruptionKind.BadSegmentHeader or CorruptionKind.Missing;
+    internal static bool Handles(LogCorruption corruption) => corruption.Kind is CorruptionKind.BadEntry or CorruptionKind.BadSegmentHeader or CorruptionKind.Missing;
 
-    /// <summary>True if no other replica has the first entry of <paramref name="damage"/>. Thread-safe.</summary>
-    internal bool IsLost(LogCorruption damage) => Array.Exists(_lost, lost => lost.Index <= damage.Index && damage.Index < lost.NextIndex);
+    /// <summary>True if no other replica has the first entry of <paramref name="corruption"/>. Thread-safe.</summary>
+    internal bool IsLost(LogCorruption corruption) => Array.Exists(_lost, lost => lost.Index <= corruption.Index && corruption.Index < lost.NextIndex);
 
-    internal void Add(LogCorruption damage)
+    internal void Add(LogCorruption corruption)
     {
-        if (_segments.Find(segment => segment.Cause.Path == damage.Path) is not { } known) _segments.Add(new CorruptSegment(damage));
-        else if (known.Add(damage)) known.Failures = 0;
+        if (_segments.Find(segment => segment.Cause.Path == corruption.Path) is not { } known) _segments.Add(new CorruptSegment(corruption));
+        else if (known.Add(corruption)) known.Failures = 0;
         else return;
         StartNext();
     }
@@ -54,7 +54,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     /// <summary>Handles a repair request or response. Returns false for any other message.</summary>
-    internal bool Takes(in RaftMessage message)
+    internal bool TryHandle(in RaftMessage message)
     {
         if (message.Kind is not (RaftMessageKind.RepairRequest or RaftMessageKind.RepairResponse)) return false;
         if (message.Kind == RaftMessageKind.RepairRequest) RepairSource.Serve(replica, services, message);
@@ -66,7 +66,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     internal void RoundEnded()
     {
         if (_attempt is not null) _attempt.RoundEnded();
-        else if (_damage is not null && RemoveGone()) Publish();
+        else if (_corruption is not null && RemoveDeletedSegments()) Publish();
     }
 
     /// <summary>Fails pending discard requests because the replica has stopped.</summary>
@@ -76,19 +76,19 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     /// <summary>Lists the known corrupt ranges by offset, and retries their repair. Thread-safe.</summary>
-    internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => AskAsync<IReadOnlyList<CorruptRange>>([], respond =>
+    internal Task<IReadOnlyList<CorruptRange>> DescribeAsync() => RunOnPumpAsync<IReadOnlyList<CorruptRange>>([], respond =>
     {
-        respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Damage.Index).Select(static range => range.Describe())]);
+        respond([.. _segments.SelectMany(static segment => segment.Ranges).OrderBy(static range => range.Corruption.Index).Select(static range => range.Describe())]);
         RetryNow();
     });
 
     /// <summary>Replaces lost ranges with gap entries, and rewrites their segments. Thread-safe.</summary>
-    internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => AskAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
+    internal Task<DiscardOutcome> DiscardAsync(IReadOnlyList<CorruptRange> ranges) => RunOnPumpAsync(DiscardOutcome.Failed, respond => Discard(ranges, respond));
 
-    private Task<T> AskAsync<T>(T whenStopped, Action<Action<T>> ask)
+    private Task<T> RunOnPumpAsync<T>(T whenStopped, Action<Action<T>> action)
     {
         var response = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Post(new RepairOperation(() => ask(result => response.TrySetResult(result)), () => response.TrySetResult(whenStopped)));
+        replica.Post(new RepairOperation(() => action(result => response.TrySetResult(result)), () => response.TrySetResult(whenStopped)));
         return response.Task;
     }
 
@@ -105,7 +105,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
             return;
         }
 
-        if (!matches.TrueForAll(each => MayDiscard(each.Range.Damage)))
+        if (!matches.TrueForAll(each => MayDiscard(each.Range.Corruption)))
         {
             respond(DiscardOutcome.HoldsConfiguration);
             return;
@@ -116,7 +116,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         foreach (var (_, range) in matches)
         {
             range.IsDiscarded = true;
-            Log.DiscardingCorruptRange(services.Logger, replica.Name, range.Damage.ToString());
+            Log.DiscardingCorruptRange(services.Logger, replica.Name, range.Corruption.ToString());
         }
 
         foreach (var segment in segments)
@@ -131,7 +131,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
         RetryNow();
     }
 
-    private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Damage.Offset == range.FirstOffset && known.Damage.EndOffset == range.EndOffset;
+    private static bool HasOffsetsOf(CorruptSegment.Range known, CorruptRange range) => known.Corruption.Offset == range.FirstOffset && known.Corruption.EndOffset == range.EndOffset;
 
     /// <summary>False if the range may hold the current membership entry, which other replicas need.</summary>
     private bool MayDiscard(LogCorruption range) => !replica.Corruption.AwaitsLeader
@@ -147,7 +147,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     {
         if (_attempt is null)
         {
-            RemoveGone();
+            RemoveDeletedSegments();
 
             // Operator requests go first. The rest go in index order, because repairing a recent segment may reopen the replica.
             var due = _segments.Where(IsDue).OrderBy(static segment => segment.Discarding is null).ThenBy(static segment => segment.Cause.Index);
@@ -163,9 +163,9 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
 
     private void Publish()
     {
-        _damage = _segments.Count > 0 ? _segments[0].Cause : null;
-        _lost = [.. _segments.SelectMany(static segment => segment.Ranges).Where(static range => range.Status == CorruptRangeStatus.Lost).Select(static range => range.Damage)];
-        if (_damage is not null) _poll ??= services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Poll)), null, PollInterval, Timeout.InfiniteTimeSpan);
+        _corruption = _segments.Count > 0 ? _segments[0].Cause : null;
+        _lost = [.. _segments.SelectMany(static segment => segment.Ranges).Where(static range => range.Status == CorruptRangeStatus.Lost).Select(static range => range.Corruption)];
+        if (_corruption is not null) _poll ??= services.Time.CreateTimer(_ => replica.Post(new RepairOperation(Poll)), null, PollInterval, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Checks timeouts and backoffs. Not called once the replica has stopped, which ends the polling.</summary>
@@ -178,7 +178,7 @@ internal sealed class RangeRepair(RaftReplica replica, ReplicationServices servi
     }
 
     /// <summary>Forgets the segments that retention, DeleteRecords, a snapshot or a truncation has removed; false if there are none.</summary>
-    private bool RemoveGone()
+    private bool RemoveDeletedSegments()
     {
         var count = _segments.Count;
         for (var i = count - 1; i >= 0; i--)

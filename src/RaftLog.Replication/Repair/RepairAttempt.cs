@@ -70,7 +70,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         }
 
         segment.SetRanges(found);
-        replica.Replay.NoteUndecided(found);
+        replica.Replay.RecordUndecided(found);
         if (found.Count > 0 || segment.HasBadStructure)
         {
             segment.ScannedIn = _generation;
@@ -93,10 +93,10 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         while (position < segment.Ranges.Count && segment.Ranges[position] is { IsDiscarded: true } or { IsAvailable: true }) position++;
         if (position < segment.Ranges.Count)
         {
-            var range = segment.Ranges[position].Damage;
+            var range = segment.Ranges[position].Corruption;
             Fetch(range, result =>
             {
-                segment.Note(range, result);
+                segment.RecordResult(range, result);
 
                 // Without other replicas a fetch ends at once, and a direct call would recurse for every range.
                 replica.Post(new RepairOperation(() => Probe(position + 1)));
@@ -117,7 +117,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         if (HasLogChanged()) return;
         if (!IsClosed && !IsRewritable())
         {
-            if (replica.Health != PartitionHealth.Healthy)
+            if (replica.Health != ReplicaHealth.Healthy)
             {
                 Fail("the disk is full");
                 return;
@@ -145,14 +145,14 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
         if (status == RewriteStatus.Done) Swap(repair);
         else if (status != RewriteStatus.More) FailFor(status);
         else if (repair.Missing is not { } missing) Continue(repair, () => repair.Step(StepBytes));
-        else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range) Continue(repair, () => repair.Discard(range.Damage, _log.Epochs));
+        else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range) Continue(repair, () => repair.Discard(range.Corruption, _log.Epochs));
         else Fetch(missing, result => Fill(repair, missing, result));
     });
 
     private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
     {
         if (result.Block is { } block) Continue(repair, () => repair.Fill(block));
-        else FailFor(segment.Note(missing, result));
+        else FailFor(segment.RecordResult(missing, result));
     }
 
     private void Swap(SegmentRepair repair)
@@ -175,7 +175,7 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     {
         var discarding = segment.Discarding;
         segment.Discarding = null;
-        replica.Stop(PartitionHealth.Failed);
+        replica.Stop(ReplicaHealth.Failed);
         replica.Defer(new Reopening(replica, services, commit, discarding));
     }
 
@@ -215,16 +215,16 @@ internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices ser
     private bool HasLogChanged()
     {
         if (_log.Generation == _generation && _log.FirstIndex <= _first) return false;
-        FailFor(RewriteStatus.Overtaken);
+        FailFor(RewriteStatus.LogChanged);
         return true;
     }
 
     private void FailFor(RewriteStatus status) =>
-        Fail(status == RewriteStatus.NoRoom ? "there is not enough disk space for a copy of the segment" : "the log changed during the repair");
+        Fail(status == RewriteStatus.NoSpace ? "there is not enough disk space for a copy of the segment" : "the log changed during the repair");
 
     private void FailFor(CorruptSegment.Range range)
     {
-        var entries = range.Damage.HidesRecords ? $"offsets {range.Damage.Offset} to {range.Damage.EndOffset - 1}" : $"entry {range.Damage.Index}";
+        var entries = range.Corruption.HidesRecords ? $"offsets {range.Corruption.Offset} to {range.Corruption.EndOffset - 1}" : $"entry {range.Corruption.Index}";
         Fail(range.Status switch
         {
             CorruptRangeStatus.Lost => $"no other replica has {entries}. All other records are served. To discard the corrupt offsets, run 'raftlog topic discard-corrupt'",

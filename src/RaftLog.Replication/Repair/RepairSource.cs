@@ -28,7 +28,7 @@ internal sealed class RepairSource : IIoJob
     private RepairSource(RaftReplica replica, ReplicationServices services, in RaftMessage message)
     {
         var log = replica.Store;
-        (_replica, _services, _request, _isOpen) = (replica, services, RepairRequest.Of(message), log.Damage is null);
+        (_replica, _services, _request, _isOpen) = (replica, services, RepairRequest.Of(message), log.Corruption is null);
         var isTrimmed = _isOpen && _request.From < log.FirstIndex;
         var requester = new Member(message.From, message.FromReplica);
         _response = RepairRequest.Envelope(RaftMessageKind.RepairResponse, replica.Node, requester, message.Sequence) with { SnapshotDone = isTrimmed };
@@ -36,7 +36,7 @@ internal sealed class RepairSource : IIoJob
         if (_request.CleanedEnd > replica.CleanedEnd)
         {
             // A replica that missed compaction can never be a valid source, so do not make the requester wait.
-            if (replica.Origin.IsLeftBehind) _last = LogIndex.Zero;
+            if (replica.MissedCompaction.HasMissedCompaction) _last = LogIndex.Zero;
             else _mustWait = true;
         }
 
@@ -138,9 +138,9 @@ internal sealed class RepairSource : IIoJob
             }
             catch (LogCorruptException e)
             {
-                if (folder is null) _replica.DamageFound(e.Damage);
-                if (e.Damage.NextIndex <= from) return;
-                from = e.Damage.NextIndex;
+                if (folder is null) _replica.ReportCorruption(e.Corruption);
+                if (e.Corruption.NextIndex <= from) return;
+                from = e.Corruption.NextIndex;
             }
         }
     }

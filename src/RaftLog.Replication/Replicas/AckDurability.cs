@@ -9,12 +9,12 @@ namespace RaftLog.Replication.Replicas;
 /// makes the replica suspect. The flag must therefore be durable before the first acknowledgement from memory, and stay set until all such entries
 /// are fsynced.
 /// </summary>
-internal sealed class AckDurability(RaftReplica replica, HardStateWriter record)
+internal sealed class AckDurability(RaftReplica replica, HardStateWriter hardState)
 {
     private readonly PartitionLog _log = replica.Store;
 
     // The log options to apply once the flag is durable.
-    private LogOptions? _optionsToCome;
+    private LogOptions? _pendingOptions;
 
     // After a switch to fsync mode: the last index that may have been acknowledged without an fsync.
     private LogIndex? _memoryEnd;
@@ -26,33 +26,33 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter record)
     /// Clears the flag once all entries acknowledged from memory are fsynced; pump only. Also called at the switch, because the log reports an fsync
     /// only if one was needed.
     /// </summary>
-    internal void ForgetMemoryWhenSynced()
+    internal void ClearMemoryFlagWhenSynced()
     {
         if (_memoryEnd is not { } end) return;
         var isSynced = _log.LastIndex == LogIndex.Zero
             || (_log.TakeCheckpoint() is { } synced && synced.SyncedIndex >= LogIndex.Min(end, _log.LastIndex));
-        if (isSynced) (record.AcksFromMemory, _memoryEnd) = (false, null);
+        if (isSynced) (hardState.AcksFromMemory, _memoryEnd) = (false, null);
     }
 
-    private void TakeOver(LogOptions options, bool acksFromMemory)
+    private void Apply(LogOptions options, bool acksFromMemory)
     {
-        if (acksFromMemory && (!record.AcksFromMemory || _optionsToCome is not null))
+        if (acksFromMemory && (!hardState.AcksFromMemory || _pendingOptions is not null))
         {
-            (record.AcksFromMemory, _memoryEnd, _optionsToCome) = (true, null, options);
+            (hardState.AcksFromMemory, _memoryEnd, _pendingOptions) = (true, null, options);
             _log.Configure(options with { SyncMode = SyncMode.Durable });
-            record.Save(new FlagDurableOperation(this, replica, options));
+            hardState.Save(new FlagDurableOperation(this, replica, options));
             return;
         }
 
-        _optionsToCome = null;
+        _pendingOptions = null;
         _log.Configure(options);
-        _memoryEnd = record.AcksFromMemory && !acksFromMemory ? _log.LastIndex : null;
-        ForgetMemoryWhenSynced();
+        _memoryEnd = hardState.AcksFromMemory && !acksFromMemory ? _log.LastIndex : null;
+        ClearMemoryFlagWhenSynced();
     }
 
     private sealed class ConfigureOperation(AckDurability durability, LogOptions options, bool acksFromMemory) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => durability.TakeOver(options, acksFromMemory);
+        internal override void Execute(RaftReplica replica) => durability.Apply(options, acksFromMemory);
 
         internal override void Abandon(RaftReplica replica)
         {
@@ -70,8 +70,8 @@ internal sealed class AckDurability(RaftReplica replica, HardStateWriter record)
         internal override void Execute(RaftReplica replica)
         {
             // Skip this if the topic was altered again in the meantime.
-            if (!ReferenceEquals(durability._optionsToCome, options)) return;
-            durability._optionsToCome = null;
+            if (!ReferenceEquals(durability._pendingOptions, options)) return;
+            durability._pendingOptions = null;
             durability._log.Configure(options);
         }
 

@@ -9,11 +9,11 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
 {
-    private readonly Dictionary<long, IReadWaiter> _asked = [];
+    private readonly Dictionary<long, IReadWaiter> _pending = [];
     private readonly Queue<(LogIndex Index, IReadWaiter Reader)> _confirmed = new();
 
     /// <summary>True if no read is pending.</summary>
-    internal bool MayRest => _asked.Count == 0 && _confirmed.Count == 0;
+    internal bool MayQuiesce => _pending.Count == 0 && _confirmed.Count == 0;
 
     /// <summary>
     /// Returns a high watermark that covers every write acknowledged before this call, or null if no leader confirmed it. Works on any replica.
@@ -30,15 +30,15 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     internal void Confirm(IReadWaiter waiter)
     {
         replica.CheckOnPump();
-        _asked.Add(replica.Node.RequestRead(), waiter);
+        _pending.Add(replica.Node.RequestRead(), waiter);
     }
 
     /// <summary>Handles the read results from the Raft core.</summary>
-    internal void Answered(ReadOnlySpan<ReadState> states)
+    internal void OnReadStates(ReadOnlySpan<ReadState> states)
     {
         foreach (ref readonly var state in states)
         {
-            if (!_asked.Remove(state.RequestId, out var reader)) continue;
+            if (!_pending.Remove(state.RequestId, out var reader)) continue;
             if (state.Failed) reader.Failed();
             else _confirmed.Enqueue((state.Index, reader));
         }
@@ -58,9 +58,9 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
     /// <summary>Fails all pending reads because the replica has stopped.</summary>
     internal void Fail()
     {
-        foreach (var (_, reader) in _asked) reader.Failed();
+        foreach (var (_, reader) in _pending) reader.Failed();
         foreach (var (_, reader) in _confirmed) reader.Failed();
-        _asked.Clear();
+        _pending.Clear();
         _confirmed.Clear();
     }
 
@@ -74,7 +74,7 @@ internal sealed class ConfirmedReads(RaftReplica replica, ReplicatedLog log)
 
         internal override void Abandon(RaftReplica replica) => Failed();
 
-        internal override void Threw(RaftReplica replica) => Failed();
+        internal override void OnException(RaftReplica replica) => Failed();
 
         public void Confirmed(Offset highWatermark) => _completion.TrySetResult(highWatermark);
 

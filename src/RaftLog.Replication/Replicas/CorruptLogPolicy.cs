@@ -11,40 +11,40 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
 {
     /// <summary>Opens the log despite its corruption.</summary>
     /// <param name="open">Opens the log with the given corruption tolerance.</param>
-    /// <param name="damage">The corruption that prevented a normal open.</param>
+    /// <param name="corruption">The corruption that prevented a normal open.</param>
     /// <returns>The log, closed and marked corrupt if it must not be used. It still has the configurations that were readable.</returns>
-    internal RecoveredLog Open(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption damage)
+    internal RecoveredLog Open(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption corruption)
     {
-        var log = open(CorruptionTolerance.KeepsEnd);
+        var log = open(CorruptionTolerance.KeepTail);
 
         // A replica that lost its log tail may have acknowledged it, and could help elect a leader that lacks it. A sole replica continues after the
         // lost range. Otherwise the replica drops the tail and continues as a suspect, because the other replicas may have lost their tails too, and
         // then the longest remaining log must win.
-        if (log.Log.Damage is { Kind: not CorruptionKind.UnreadableEnd })
+        if (log.Log.Corruption is { Kind: not CorruptionKind.UnreadableEnd })
         {
-            var tolerance = IsAlone(log) ? CorruptionTolerance.GoesOnBehindEnd : CorruptionTolerance.GivesUpEnd;
+            var tolerance = IsAlone(log) ? CorruptionTolerance.ContinueAfterLostTail : CorruptionTolerance.DiscardTail;
             log.Log.Discard();
             log = open(tolerance);
         }
 
-        if (log.Log.Damage is null && (log.HasGivenUpEnd || KnowsMembers(log))) return log;
-        return Close(log, damage);
+        if (log.Log.Corruption is null && (log.HasDiscardedTail || KnowsMembers(log))) return log;
+        return Close(log, corruption);
     }
 
     /// <summary>Reads only the membership and closes the log. Used for state machines that cannot tolerate missing entries.</summary>
     /// <param name="open">Opens the log with the given corruption tolerance.</param>
-    /// <param name="damage">The corruption that prevented a normal open.</param>
-    internal static RecoveredLog AskForMembers(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption damage) => Close(open(CorruptionTolerance.KeepsEnd), damage);
+    /// <param name="corruption">The corruption that prevented a normal open.</param>
+    internal static RecoveredLog ReadMembersAndClose(Func<CorruptionTolerance, RecoveredLog> open, LogCorruption corruption) => Close(open(CorruptionTolerance.KeepTail), corruption);
 
     /// <summary>True if the other replicas can refill this replica, so its log may be quarantined.</summary>
-    internal bool MayBeFilled(RecoveredLog log) => log.HasSegments
-        ? RedundancyCheck.AreMajority(Members(log), self)
-        : RedundancyCheck.Exist(Members(log), self); // no segments remain, so no data can be lost
+    internal bool MayBeRefilled(RecoveredLog log) => log.HasSegments
+        ? RedundancyCheck.OthersFormMajority(Members(log), self)
+        : RedundancyCheck.HasOtherCopies(Members(log), self); // no segments remain, so no data can be lost
 
     /// <summary>A log that recovery could read to its end can be repaired while it is closed.</summary>
-    private static RecoveredLog Close(RecoveredLog log, LogCorruption damage)
+    private static RecoveredLog Close(RecoveredLog log, LogCorruption corruption)
     {
-        if (log.Log.Damage is null) log.Log.Repairer.CloseLog(damage);
+        if (log.Log.Corruption is null) log.Log.Repairer.CloseLog(corruption);
         else log.Log.Discard();
         return log;
     }
@@ -52,13 +52,13 @@ internal sealed class CorruptLogPolicy(RaftConfiguration initial, ReportedMember
     /// <summary>Returns the membership from the log, or the reported membership if the log may lack it.</summary>
     private RaftConfiguration Members(RecoveredLog log)
     {
-        var (known, told) = (Newest(log), reported?.NotBefore(log));
-        return (log.MayLackConfiguration ? told ?? known : known ?? told) ?? initial;
+        var (known, reportedMembers) = (Newest(log), reported?.NotBefore(log));
+        return (log.MayLackConfiguration ? reportedMembers ?? known : known ?? reportedMembers) ?? initial;
     }
 
     /// <summary>True if neither the log nor the reported membership has another full replica. Both are checked because either may be stale.</summary>
     private bool IsAlone(RecoveredLog log) =>
-        !RedundancyCheck.Exist(Newest(log) ?? initial, self) && (reported?.NotBefore(log) is not { } told || !RedundancyCheck.Exist(told, self));
+        !RedundancyCheck.HasOtherCopies(Newest(log) ?? initial, self) && (reported?.NotBefore(log) is not { } reportedMembers || !RedundancyCheck.HasOtherCopies(reportedMembers, self));
 
     /// <summary>
     /// False if the corruption may hide a membership change, since the replica would then hold elections with obsolete voters. A sole replica is

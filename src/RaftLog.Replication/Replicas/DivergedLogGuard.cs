@@ -9,14 +9,14 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 internal sealed class DivergedLogGuard(RaftReplica replica, ILogger logger)
 {
-    private bool _isTold;
+    private bool _isLogged;
 
     /// <summary>True if messages with this term must be ignored. A witness or an empty log has nothing to protect.</summary>
-    internal bool Has(Term sender)
+    internal bool IsDivergedFrom(Term sender)
     {
         var node = replica.Node;
         if (!sender.IsInOtherHistoryThan(node.Term) || replica.IsWitness || node.LastIndex == LogIndex.Zero) return false;
-        if (!_isTold) Log.LeftBehind(logger, replica.Name, sender, node.Term);
-        return _isTold = true;
+        if (!_isLogged) Log.LeftBehind(logger, replica.Name, sender, node.Term);
+        return _isLogged = true;
     }
 }

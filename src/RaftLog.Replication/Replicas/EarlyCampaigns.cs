@@ -10,14 +10,14 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class EarlyCampaigns(RaftReplica replica)
 {
     private readonly RaftNode _node = replica.Node;
-    private int _foundingTicks = -1;
-    private int _foundingPause = 1;
+    private int _firstElectionTicks = -1;
+    private int _firstElectionBackoff = 1;
 
     /// <summary>Campaigns immediately for a sole voter or the first replica of a new group.</summary>
-    internal void Started(bool isFirstOfNew)
+    internal void Started(bool isInitialCandidate)
     {
-        if (isFirstOfNew) _foundingTicks = 0;
-        if (isFirstOfNew || _node.IsLoneVoter()) _node.Campaign();
+        if (isInitialCandidate) _firstElectionTicks = 0;
+        if (isInitialCandidate || _node.IsLoneVoter()) _node.Campaign();
     }
 
     /// <summary>
@@ -26,15 +26,15 @@ internal sealed class EarlyCampaigns(RaftReplica replica)
     /// </summary>
     internal void Ticked()
     {
-        if (_foundingTicks < 0) return;
+        if (_firstElectionTicks < 0) return;
         if (_node.IsLeader || !_node.LeaderId.IsNone || _node.Term > new Term(1))
         {
-            _foundingTicks = -1;
+            _firstElectionTicks = -1;
             return;
         }
 
-        if (_foundingTicks++ < _foundingPause) return;
-        (_foundingTicks, _foundingPause) = (0, Math.Min(_foundingPause * 2, replica.Settings.Raft.ElectionTimeoutTicks));
+        if (_firstElectionTicks++ < _firstElectionBackoff) return;
+        (_firstElectionTicks, _firstElectionBackoff) = (0, Math.Min(_firstElectionBackoff * 2, replica.Settings.Raft.ElectionTimeoutTicks));
         if (_node.Role != RaftRole.Candidate) _node.Campaign();
     }
 

@@ -13,7 +13,7 @@ internal enum HandoverReason : byte
     Leaving,
 
     /// <summary>The log is corrupt, and other replicas may have the entries intact.</summary>
-    Damaged,
+    Corrupt,
 
     /// <summary>The log is corrupt and this leader has committed nothing, possibly because followers need the corrupt entries.</summary>
     Stuck,

@@ -23,7 +23,7 @@ internal sealed class HardStateWriter
     private HardState _hardState;
     private ReplicaFlags _savedFlags;
     private int _unpersistedHardStates;
-    private bool _isStateOwed;
+    private bool _isSavePending;
     private bool _hasLog;
 
     internal HardStateWriter(RaftReplica group, RecoveredReplica recovered, StateJournal journal)
@@ -33,10 +33,10 @@ internal sealed class HardStateWriter
         _savedFlags = recovered.Flags;
         _hasLog = (recovered.Flags & ReplicaFlags.HasLog) != 0;
         AcksFromMemory = group.Settings.AcksFromMemory;
-        if (recovered.IsOnRecord && !IsInNewDoubt()) return;
+        if (recovered.IsPersisted && !HasNewSuspectFlags()) return;
 
         // Hold messages and writes until Started has persisted the state.
-        (_isStateOwed, _unpersistedHardStates, _log.HoldsWrites) = (true, 1, true);
+        (_isSavePending, _unpersistedHardStates, _log.HoldsWrites) = (true, 1, true);
     }
 
     /// <summary>True while acknowledged entries may not be fsynced. Persisted by the next <see cref="Save"/>.</summary>
@@ -46,13 +46,13 @@ internal sealed class HardStateWriter
     internal int HeldMessages => _heldMessages.Count;
 
     /// <summary>True if the hard state is durable and no message is held.</summary>
-    internal bool MayRest => _unpersistedHardStates == 0 && _heldMessages.Count == 0;
+    internal bool MayQuiesce => _unpersistedHardStates == 0 && _heldMessages.Count == 0;
 
     /// <summary>Persists the initial state if it is not known to be durable. Called when the replica starts.</summary>
     internal void Started()
     {
-        if (!_isStateOwed) return;
-        _isStateOwed = false;
+        if (!_isSavePending) return;
+        _isSavePending = false;
         Save(new DurableOperation(this, _hardState));
     }
 
@@ -83,7 +83,7 @@ internal sealed class HardStateWriter
     /// Clearing it must be durable before the leader is notified: the leader may promote several such replicas, which could not form a quorum if a
     /// crash restored their flags.
     /// </summary>
-    internal void PersistChangedTrust()
+    internal void PersistRefillingChange()
     {
         if (((_savedFlags ^ CurrentFlags()) & ReplicaFlags.Refilling) != 0) Persist(_hardState);
     }
@@ -116,10 +116,10 @@ internal sealed class HardStateWriter
     /// True if a suspect, refilling or memory-durability flag is not yet in the journal. It must be durable before the first write. Otherwise, after
     /// a crash, a partial log would look complete and the replica's vote would be trusted.
     /// </summary>
-    private bool IsInNewDoubt()
+    private bool HasNewSuspectFlags()
     {
-        const ReplicaFlags doubt = ReplicaFlags.Suspect | ReplicaFlags.Refilling | ReplicaFlags.MemoryDurability;
-        return (CurrentFlags() & ~_savedFlags & doubt) != 0;
+        const ReplicaFlags suspectFlags = ReplicaFlags.Suspect | ReplicaFlags.Refilling | ReplicaFlags.MemoryDurability;
+        return (CurrentFlags() & ~_savedFlags & suspectFlags) != 0;
     }
 
     private ReplicaFlags CurrentFlags() =>

@@ -15,7 +15,7 @@ internal interface IReplicaListener
     void Stopped();
 
     /// <summary>False while the listener has pending work that prevents quiescing.</summary>
-    bool MayRest { get; }
+    bool MayQuiesce { get; }
 
     /// <summary>True while the listener needs ticks, which a single-replica leader does not otherwise get.</summary>
     bool NeedsTicks { get; }

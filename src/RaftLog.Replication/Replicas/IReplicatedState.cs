@@ -24,18 +24,18 @@ public interface IReplicatedState
     /// <param name="kind">The entry's kind.</param>
     /// <param name="payload">The entry's payload.</param>
     /// <param name="endOffset">The log end offset before the append.</param>
-    bool ForgetsAll(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) => false;
+    bool TrimsWholeLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) => false;
 
     /// <summary>True if replay may skip corrupt entries. Otherwise any missing entry makes the whole log unusable.</summary>
     bool MayLackEntries => false;
 
     /// <summary>Called when replay skips corrupt entries that held records, with the first skipped offset.</summary>
-    void RecordsAreLeftOut(Offset from)
+    void OnRecordsSkipped(Offset from)
     {
     }
 
-    /// <summary>True if the state still shows an effect of <see cref="RecordsAreLeftOut"/> for this offset.</summary>
-    bool HasLeftOutRecords(Offset from) => false;
+    /// <summary>True if the state still shows an effect of <see cref="OnRecordsSkipped"/> for this offset.</summary>
+    bool HasSkippedRecords(Offset from) => false;
 
     /// <summary>The offset up to which all members had compacted, according to the replayed entries. Tombstones below it may be removed.</summary>
     Offset CleanedByAll => Offset.Zero;

@@ -18,7 +18,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private readonly int _rebalanceTicks = replica.Settings.RebalanceTicks;
     private IReadOnlyList<Member> _successors = [];
     private HandoverReason _reason;
-    private bool _isUnderWay;
+    private bool _isInProgress;
     private long _ticks;
     private long _nextAttemptTick;
     private long _reasonSinceTick;
@@ -33,7 +33,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     internal NodeId Preferred { get; private set; } = NodeId.None;
 
     /// <summary>True if no transfer is needed or in progress.</summary>
-    internal bool MayRest => !_isUnderWay && Reason() == HandoverReason.None;
+    internal bool MayQuiesce => !_isInProgress && Reason() == HandoverReason.None;
 
     /// <summary>While true, the transfer to the preferred replica is postponed for a limited time. Thread-safe.</summary>
     internal bool IsDeferred
@@ -49,11 +49,11 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         {
             if (_node.IsLoneVoter()) return Willingness.Willing;
             if (services.IsDraining) return Willingness.Unwilling;
-            return IsDiskFull || replica.Corruption.Damage is not null ? Willingness.Reluctant : Willingness.Willing;
+            return IsDiskFull || replica.Corruption.Detected is not null ? Willingness.Reluctant : Willingness.Willing;
         }
     }
 
-    private bool IsDiskFull => services.RefusesWrites || replica.Health == PartitionHealth.DiskFull;
+    private bool IsDiskFull => services.RejectsWrites || replica.Health == ReplicaHealth.DiskFull;
 
     /// <summary>Sets or clears the preferred leader. Thread-safe.</summary>
     internal void Prefer(NodeId node) => replica.Post(new PreferOperation(this, node));
@@ -70,7 +70,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     internal void Reconsider() => replica.Post(new ReconsiderOperation());
 
     /// <summary>Sets the eligible successors of a leader that is being removed; empty otherwise.</summary>
-    internal void LeaveTo(IReadOnlyList<Member> successors)
+    internal void SetSuccessors(IReadOnlyList<Member> successors)
     {
         replica.CheckOnPump();
         _successors = successors;
@@ -80,12 +80,12 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     internal void Ticked()
     {
         _ticks++;
-        EndWhenOver();
+        EndIfFinished();
         if (_node.LeaderId == Preferred) _isReassigned = false;
-        if (!_node.IsLeader || _isUnderWay) return;
+        if (!_node.IsLeader || _isInProgress) return;
         var reason = Reason();
         var isBalancing = reason == HandoverReason.Preferred && !_isReassigned;
-        if (isBalancing && !services.Watch.IsStable(Preferred)) reason = HandoverReason.None;
+        if (isBalancing && !services.Liveness.IsStable(Preferred)) reason = HandoverReason.None;
         if (reason != _reason) Begin(reason);
 
         // A transfer needs a follower with the whole log. There is none if the only copy of an uncommitted entry is corrupt.
@@ -94,22 +94,22 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         if (reason == HandoverReason.None || _ticks < _nextAttemptTick || FindSuccessor(reason) is not { } successor) return;
         if (isBalancing && IsDeferred && _deferredTicks++ < replica.Settings.DeferralTicksMax) return;
         if (!services.TryBeginHandover()) return;
-        if (_node.TransferLeadership(successor) == ProposeResult.Accepted) _isUnderWay = true;
+        if (_node.TransferLeadership(successor) == ProposeResult.Accepted) _isInProgress = true;
         else EndAttempt();
     }
 
     /// <summary>Ends the attempt once the leader has changed or the core has aborted the transfer.</summary>
-    internal void EndWhenOver()
+    internal void EndIfFinished()
     {
-        if (!_isUnderWay || (_node.IsTransferring && replica.Health < PartitionHealth.Failed)) return;
-        _isUnderWay = false;
+        if (!_isInProgress || (_node.IsTransferring && replica.Health < ReplicaHealth.Failed)) return;
+        _isInProgress = false;
         EndAttempt();
     }
 
     /// <summary>Resets the state after this replica loses leadership.</summary>
     internal void LeadershipEnded()
     {
-        EndWhenOver();
+        EndIfFinished();
         _successors = [];
         _reason = HandoverReason.None;
     }
@@ -141,11 +141,11 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
     private HandoverReason Reason()
     {
         if (!_node.IsLeader || _node.IsLoneVoter()) return HandoverReason.None;
-        if (!_node.HasCommittedOwnTerm) return replica.Corruption.Damage is not null ? HandoverReason.Stuck : HandoverReason.None;
+        if (!_node.HasCommittedOwnTerm) return replica.Corruption.Detected is not null ? HandoverReason.Stuck : HandoverReason.None;
         if (services.IsDraining) return HandoverReason.Draining;
         if (IsDiskFull) return HandoverReason.DiskFull;
         if (_successors.Count > 0) return HandoverReason.Leaving;
-        if (replica.Corruption.Damage is not null) return HandoverReason.Damaged;
+        if (replica.Corruption.Detected is not null) return HandoverReason.Corrupt;
         return Preferred != _node.SelfId && !Preferred.IsNone && FindSuccessor(HandoverReason.Preferred) is not null
             ? HandoverReason.Preferred
             : HandoverReason.None;
@@ -157,11 +157,11 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         var candidates = 0;
         foreach (ref readonly var peer in replica.Members.CopyProgress())
         {
-            if (peer.Member.Node == _node.SelfId || !replica.Members.IsInSync(peer) || !MaySucceed(reason, peer.Member)) continue;
+            if (peer.Member.Node == _node.SelfId || !replica.Members.IsInSync(peer) || !IsEligibleSuccessor(reason, peer.Member)) continue;
 
             // For a full disk or corrupt log, pick at random, because a replica with the same problem declines.
             candidates++;
-            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Damaged
+            var isBetter = reason is HandoverReason.DiskFull or HandoverReason.Corrupt
                 ? services.Random.Next(candidates) == 0
                 : best is not { } known || peer.AckableIndex > known.AckableIndex;
             if (isBetter) best = peer;
@@ -170,7 +170,7 @@ internal sealed class LeadershipHandover(RaftReplica replica, ReplicationService
         return best?.Member.Node;
     }
 
-    private bool MaySucceed(HandoverReason reason, Member member) => reason switch
+    private bool IsEligibleSuccessor(HandoverReason reason, Member member) => reason switch
     {
         HandoverReason.Preferred => member.Node == Preferred,
         HandoverReason.Leaving => _successors.Contains(member),

@@ -6,25 +6,25 @@ namespace RaftLog.Replication.Replicas;
 
 /// <summary>Lets the peer transport read entries from a <see cref="PartitionLog"/> while this replica is the leader.</summary>
 /// <param name="log">The log.</param>
-/// <param name="damageFound">Receives any corruption found. Called on any thread.</param>
-internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> damageFound) : IEntrySource
+/// <param name="onCorruption">Receives any corruption found. Called on any thread.</param>
+internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> onCorruption) : IEntrySource
 {
-    private int _ledTerm = Term.None.Value;
+    private int _leaderTerm = Term.None.Value;
 
     /// <summary>
     /// The term in which this replica leads, or <see cref="Term.None"/>. The pump updates it before appending another leader's entries.
     /// </summary>
-    internal Term LedTerm
+    internal Term LeaderTerm
     {
-        get => new(Volatile.Read(ref _ledTerm));
-        set => Volatile.Write(ref _ledTerm, value.Value);
+        get => new(Volatile.Read(ref _leaderTerm));
+        set => Volatile.Write(ref _leaderTerm, value.Value);
     }
 
     public bool TryReadFromMemory(LogIndex from, LogIndex last, long bytesMax, ICollection<LogEntry> entries)
     {
         using var lease = new EntryLease();
         if (log.TryReadTailEntries(from, last, bytesMax, lease) != LogReadStatus.Hit) return false;
-        HandOver(lease, entries);
+        ShareEntries(lease, entries);
         return true;
     }
 
@@ -38,7 +38,7 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> dam
         catch (LogCorruptException e)
         {
             // Report it: followers would otherwise wait forever, and no other read may ever reach these entries.
-            damageFound(e.Damage);
+            onCorruption(e.Corruption);
             return false;
         }
         catch (StorageFailedException)
@@ -48,12 +48,12 @@ internal sealed class LogEntrySource(PartitionLog log, Action<LogCorruption> dam
         }
 
         // Check the term after the read: a leader only appends, so entries read during its term are valid.
-        if (LedTerm != term) return false;
-        HandOver(lease, entries);
+        if (LeaderTerm != term) return false;
+        ShareEntries(lease, entries);
         return true;
     }
 
-    private static void HandOver(EntryLease lease, ICollection<LogEntry> entries)
+    private static void ShareEntries(EntryLease lease, ICollection<LogEntry> entries)
     {
         // Use an index, because foreach over the interface would allocate for every message.
         for (var i = 0; i < lease.Entries.Count; i++)

@@ -20,7 +20,7 @@ internal sealed class MissedCompactionDetector
     private readonly RaftReplica _replica;
     private readonly PartitionLog _log;
     private readonly IIoScheduler _io;
-    private Note _note;
+    private OriginState _state;
     private bool _isSaving;
 
     /// <summary>Blocks.</summary>
@@ -30,7 +30,7 @@ internal sealed class MissedCompactionDetector
         (_replica, _log, _io) = (replica, replica.Store, io);
         try
         {
-            _note = Note.Read(_log.Rewriter.ReadOrigin());
+            _state = OriginState.Read(_log.Rewriter.ReadOrigin());
         }
         catch (StorageFailedException)
         {
@@ -40,7 +40,7 @@ internal sealed class MissedCompactionDetector
     }
 
     /// <summary>True when the log may hold records that are deleted everywhere else.</summary>
-    internal bool IsLeftBehind => _note.LeftBehindAt >= _log.FirstIndex;
+    internal bool HasMissedCompaction => _state.MissedAt >= _log.FirstIndex;
 
     /// <summary>
     /// Returns false to drop a message whose compaction offset must be persisted before its entries are appended. The leader resends it.
@@ -50,24 +50,24 @@ internal sealed class MissedCompactionDetector
         if (entries.IsEmpty) return true;
         if (_isSaving) return false;
         var cleanedEnd = message.CleanedEnd;
-        if (cleanedEnd == _note.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _note.CleanedEnd), entries)) return true;
+        if (cleanedEnd == _state.CleanedEnd || !LacksAnyBefore(Offset.Max(cleanedEnd, _state.CleanedEnd), entries)) return true;
         var node = _replica.Node;
         if (_replica.IsWitness || message.Term < node.Term || message.ToReplica != node.ReplicaUuid) return true;
         var hasRecords = _log.EndOffset > _log.FirstOffset || node.LastIndex > _log.LastIndex;
-        Save(new Note(cleanedEnd, hasRecords && cleanedEnd > _note.CleanedEnd ? node.LastIndex : _note.LeftBehindAt));
+        Save(new OriginState(cleanedEnd, hasRecords && cleanedEnd > _state.CleanedEnd ? node.LastIndex : _state.MissedAt));
         return false;
     }
 
     /// <summary>Reports missed compaction as corruption. Called at startup and on detection.</summary>
     internal void Report()
     {
-        if (!IsLeftBehind) return;
+        if (!HasMissedCompaction) return;
         _replica.Corruption.Found(new LogCorruption(
-            CorruptionKind.LeftBehind, _log.Directory, 0, _note.LeftBehindAt, "this replica missed a compaction on the other replicas and may contain deleted records"));
+            CorruptionKind.MissedCompaction, _log.Directory, 0, _state.MissedAt, "this replica missed a compaction on the other replicas and may contain deleted records"));
     }
 
     /// <summary>Clears the state after a log reset.</summary>
-    internal void Forget() => _note = default;
+    internal void Reset() => _state = default;
 
     private bool LacksAnyBefore(Offset end, ReadOnlySpan<LogEntry> entries)
     {
@@ -87,23 +87,23 @@ internal sealed class MissedCompactionDetector
         return first <= _log.LastIndex && _log.TermAt(first) == entry.Term ? _log.Epochs.EndOf(entry.Term, _log.EndOffset).EndOffset : entry.BaseOffset;
     }
 
-    private void Save(Note note)
+    private void Save(OriginState state)
     {
         var generation = _log.Generation;
         _isSaving = _io.TryRun(new DelegateIoJob(() =>
-            _replica.Post(new SavedOperation(this, _log.Rewriter.TrySaveOrigin(note.ToBytes(), generation) ? note : null, generation))));
+            _replica.Post(new SavedOperation(this, _log.Rewriter.TrySaveOrigin(state.ToBytes(), generation) ? state : null, generation))));
     }
 
     /// <summary><c>u8 version (1), i64 cleaned end, i64 left behind at</c>, little-endian.</summary>
     /// <param name="CleanedEnd">The offset up to which the source logs were compacted.</param>
-    /// <param name="LeftBehindAt">The last index that came from a less compacted source; 0 if none.</param>
-    private readonly record struct Note(Offset CleanedEnd, LogIndex LeftBehindAt)
+    /// <param name="MissedAt">The last index that came from a less compacted source; 0 if none.</param>
+    private readonly record struct OriginState(Offset CleanedEnd, LogIndex MissedAt)
     {
         private const byte Version = 1;
         private const int Length = 17;
 
-        internal static Note Read(ReadOnlySpan<byte> bytes) => bytes.Length == Length && bytes[0] == Version
-            ? new Note(new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..])))
+        internal static OriginState Read(ReadOnlySpan<byte> bytes) => bytes.Length == Length && bytes[0] == Version
+            ? new OriginState(new Offset(BinaryPrimitives.ReadInt64LittleEndian(bytes[1..])), new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[9..])))
             : default;
 
         internal byte[] ToBytes()
@@ -111,19 +111,19 @@ internal sealed class MissedCompactionDetector
             var bytes = new byte[Length];
             bytes[0] = Version;
             BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), CleanedEnd.Value);
-            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), LeftBehindAt.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(9), MissedAt.Value);
             return bytes;
         }
     }
 
-    private sealed class SavedOperation(MissedCompactionDetector origin, Note? saved, long generation) : ReplicaOperation
+    private sealed class SavedOperation(MissedCompactionDetector detector, OriginState? saved, long generation) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
-            origin._isSaving = false;
-            if (saved is not { } note || generation != replica.Store.Generation) return;
-            origin._note = note;
-            origin.Report();
+            detector._isSaving = false;
+            if (saved is not { } state || generation != replica.Store.Generation) return;
+            detector._state = state;
+            detector.Report();
         }
 
         internal override void Abandon(RaftReplica replica)

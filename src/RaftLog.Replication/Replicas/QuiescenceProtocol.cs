@@ -15,9 +15,9 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     private readonly List<NodeId> _agreed = [];
     private SleepTie? _offer;
     private SleepTie _tie;
-    private NodeId _tiedTo = NodeId.None;
-    private bool _isTied;
-    private long _nap;
+    private NodeId _leader = NodeId.None;
+    private bool _isQuiesced;
+    private long _quiesceEpoch;
     private int _idleTicks;
     private int _ticksSinceHeartbeat;
 
@@ -31,13 +31,13 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     internal void FollowerWoke(in SleepTie tie) => replica.Post(new FollowerWokeOperation(this, tie));
 
     /// <summary>Wakes the replica if it is still in the quiescent period numbered <c>nap</c>. Thread-safe.</summary>
-    internal void WakeUp(long nap, SleepWakeCause cause) => replica.Post(new WakeUpOperation(this, nap, cause));
+    internal void WakeUp(long quiesceEpoch, SleepWakeCause cause) => replica.Post(new WakeUpOperation(this, quiesceEpoch, cause));
 
     /// <summary>Called at the start of a tick. This and the following members are used only on the pump.</summary>
     internal void TickBegan() => _ticksSinceHeartbeat++;
 
     /// <summary>Cancels the offer when a heartbeat is sent, because the responses would wake this replica again.</summary>
-    internal void HeartbeatLeaves() => (_ticksSinceHeartbeat, _offer) = (0, null);
+    internal void OnHeartbeatSent() => (_ticksSinceHeartbeat, _offer) = (0, null);
 
     /// <summary>
     /// Called at the end of a tick. Offers to quiesce midway between heartbeats: after the last heartbeat's responses, which would wake the leader,
@@ -45,58 +45,58 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
     /// </summary>
     internal void TickEnded()
     {
-        if (!_node.IsLeader || !services.Watch.IsWatching || !_node.MaySleep || !replica.MayRest)
+        if (!_node.IsLeader || !services.Liveness.IsWatching || !_node.MaySleep || !replica.MayQuiesce)
         {
             _idleTicks = 0;
             _offer = null;
             return;
         }
 
-        if (++_idleTicks < replica.Settings.SleepAfterTicks || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2) return;
+        if (++_idleTicks < replica.Settings.QuiesceAfterTicks || _ticksSinceHeartbeat != replica.Settings.Raft.HeartbeatTicks / 2) return;
         var tie = new SleepTie(replica.Id, _node.Term, _node.LastIndex);
         _offer = tie;
         _agreed.Clear();
         foreach (var member in _node.Configuration.AllMembers())
         {
-            if (IsExpectedToAgree(member)) services.Transport.SendSleep(member.Node, QuiesceStep.Offer, tie);
+            if (IsExpectedToAgree(member)) services.Transport.SendQuiesce(member.Node, QuiesceStep.Offer, tie);
         }
     }
 
     /// <summary>Notifies the <c>PeerLivenessMonitor</c> and the leader if the replica woke during this pump round.</summary>
     internal void RoundEnded()
     {
-        if (!_isTied || (_node.IsAsleep && replica.Health < PartitionHealth.Failed)) return;
-        _isTied = false;
+        if (!_isQuiesced || (_node.IsAsleep && replica.Health < ReplicaHealth.Failed)) return;
+        _isQuiesced = false;
         _idleTicks = 0;
-        services.Watch.Forget(replica.Id);
+        services.Liveness.Forget(replica.Id);
 
         // A failed replica also notifies its leader, which would otherwise keep counting on it.
-        if (!_tiedTo.IsNone && replica.Health != PartitionHealth.Closed) services.Transport.SendSleep(_tiedTo, QuiesceStep.Woke, _tie);
+        if (!_leader.IsNone && replica.Health != ReplicaHealth.Closed) services.Transport.SendQuiesce(_leader, QuiesceStep.Woke, _tie);
     }
 
-    private bool IsExpectedToAgree(Member member) => member.Node != _node.SelfId && services.Watch.IsAlive(member.Node);
+    private bool IsExpectedToAgree(Member member) => member.Node != _node.SelfId && services.Liveness.IsAlive(member.Node);
 
-    private void SleepAsFollower(NodeId from, Guid incarnation, in SleepTie tie)
+    private void QuiesceAsFollower(NodeId from, Guid incarnation, in SleepTie tie)
     {
-        if (!replica.MayRest || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex)) return;
-        _nap++;
-        if (!services.Watch.FollowerSleeps(replica, _nap, from, incarnation, tie))
+        if (!replica.MayQuiesce || !_node.TryFallAsleep(from, tie.Term, tie.LastIndex)) return;
+        _quiesceEpoch++;
+        if (!services.Liveness.TryQuiesceFollower(replica, _quiesceEpoch, from, incarnation, tie))
         {
             _node.Wake();
             return;
         }
 
-        (_isTied, _tie, _tiedTo) = (true, tie, from);
-        services.Transport.SendSleep(from, QuiesceStep.Agreed, tie);
+        (_isQuiesced, _tie, _leader) = (true, tie, from);
+        services.Transport.SendQuiesce(from, QuiesceStep.Agreed, tie);
     }
 
     /// <summary>
     /// Quiesces the leader once all members on live brokers have agreed. They must form a quorum, so that enough replicas notice a leader failure.
     /// The core must also see them as active; otherwise a member whose broker just returned would stay out of the ISR until the group wakes.
     /// </summary>
-    private void SleepAsLeader(NodeId from, in SleepTie tie)
+    private void QuiesceAsLeader(NodeId from, in SleepTie tie)
     {
-        if (_offer != tie || !replica.MayRest) return;
+        if (_offer != tie || !replica.MayQuiesce) return;
         if (!_agreed.Contains(from)) _agreed.Add(from);
         var followers = new List<NodeId>();
         var voters = 0;
@@ -113,18 +113,18 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         if (voters <= configuration.Voters.Count / 2) return;
         _offer = null;
         if (!_node.TryFallAsleep(_node.SelfId, tie.Term, tie.LastIndex)) return;
-        _nap++;
-        (_isTied, _tie, _tiedTo) = (true, tie, NodeId.None);
-        services.Watch.LeaderSleeps(replica, _nap, tie, followers);
+        _quiesceEpoch++;
+        (_isQuiesced, _tie, _leader) = (true, tie, NodeId.None);
+        services.Liveness.QuiesceLeader(replica, _quiesceEpoch, tie, followers);
     }
 
-    private void EndNap(long nap, SleepWakeCause cause)
+    private void Unquiesce(long quiesceEpoch, SleepWakeCause cause)
     {
-        if (!_isTied || nap != _nap) return;
+        if (!_isQuiesced || quiesceEpoch != _quiesceEpoch) return;
         if (cause == SleepWakeCause.LeaderLost)
         {
-            _isTied = false;
-            replica.Campaigns.LeaderLost(_tiedTo);
+            _isQuiesced = false;
+            replica.Campaigns.LeaderLost(_leader);
         }
         else
         {
@@ -132,30 +132,30 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         }
     }
 
-    private sealed class OfferedOperation(QuiescenceProtocol sleep, NodeId from, Guid incarnation, SleepTie tie) : ReplicaOperation
+    private sealed class OfferedOperation(QuiescenceProtocol protocol, NodeId from, Guid incarnation, SleepTie tie) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => sleep.SleepAsFollower(from, incarnation, tie);
+        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsFollower(from, incarnation, tie);
 
         internal override void Abandon(RaftReplica replica)
         {
         }
     }
 
-    private sealed class AgreedOperation(QuiescenceProtocol sleep, NodeId from, SleepTie tie) : ReplicaOperation
+    private sealed class AgreedOperation(QuiescenceProtocol protocol, NodeId from, SleepTie tie) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => sleep.SleepAsLeader(from, tie);
+        internal override void Execute(RaftReplica replica) => protocol.QuiesceAsLeader(from, tie);
 
         internal override void Abandon(RaftReplica replica)
         {
         }
     }
 
-    private sealed class FollowerWokeOperation(QuiescenceProtocol sleep, SleepTie tie) : ReplicaOperation
+    private sealed class FollowerWokeOperation(QuiescenceProtocol protocol, SleepTie tie) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
             if (replica.Node.IsLeader && replica.Node.IsAsleep && replica.Node.Term == tie.Term) replica.Node.Wake();
-            sleep._offer = null;
+            protocol._offer = null;
         }
 
         internal override void Abandon(RaftReplica replica)
@@ -163,9 +163,9 @@ internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationService
         }
     }
 
-    private sealed class WakeUpOperation(QuiescenceProtocol sleep, long nap, SleepWakeCause cause) : ReplicaOperation
+    private sealed class WakeUpOperation(QuiescenceProtocol protocol, long quiesceEpoch, SleepWakeCause cause) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => sleep.EndNap(nap, cause);
+        internal override void Execute(RaftReplica replica) => protocol.Unquiesce(quiesceEpoch, cause);
 
         internal override void Abandon(RaftReplica replica)
         {

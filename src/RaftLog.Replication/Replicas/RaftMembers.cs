@@ -5,7 +5,7 @@ using RaftLog.Replication.Peers;
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>Queries and changes a group's membership, and exposes the leader's view of each member.</summary>
-internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch)
+internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor liveness)
 {
     private PeerProgress[] _progress = [];
 
@@ -59,14 +59,14 @@ internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch
     /// Reports that a broker is down or has restarted. Wakes a quiesced group only if the broker is already back, because no later event would
     /// trigger a probe of its replica. Thread-safe.
     /// </summary>
-    internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(broker, watch));
+    internal void BrokerLost(NodeId broker) => replica.Post(new BrokerLostOperation(broker, liveness));
 
     /// <summary>Marks the members on dead brokers as lost, so that a new leader does not wait for them; pump only.</summary>
     internal void LeadershipBegan()
     {
         foreach (var member in replica.Node.Configuration.AllMembers())
         {
-            if (member.Node != replica.Node.SelfId && !watch.IsAlive(member.Node)) replica.Node.BrokerLost(member.Node);
+            if (member.Node != replica.Node.SelfId && !liveness.IsAlive(member.Node)) replica.Node.BrokerLost(member.Node);
         }
     }
 
@@ -74,14 +74,14 @@ internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch
     /// True for an in-sync, non-witness voter; pump only. Also checks broker liveness, because the core's view is frozen while the group is quiesced.
     /// </summary>
     internal bool IsInSync(in PeerProgress peer) =>
-        peer.IsVoter && !peer.IsWitness && peer.IsInSync && (peer.Member.Node == replica.Node.SelfId || watch.IsAlive(peer.Member.Node));
+        peer.IsVoter && !peer.IsWitness && peer.IsInSync && (peer.Member.Node == replica.Node.SelfId || liveness.IsAlive(peer.Member.Node));
 
-    private sealed class BrokerLostOperation(NodeId broker, PeerLivenessMonitor watch) : ReplicaOperation
+    private sealed class BrokerLostOperation(NodeId broker, PeerLivenessMonitor liveness) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
             replica.Node.BrokerLost(broker);
-            if (watch.IsAlive(broker) && replica.Node.Configuration.Find(broker) is not null) replica.Node.Wake();
+            if (liveness.IsAlive(broker) && replica.Node.Configuration.Find(broker) is not null) replica.Node.Wake();
         }
 
         internal override void Abandon(RaftReplica replica)
@@ -93,11 +93,11 @@ internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch
     /// True if this replica is the leader and a majority of voters is alive; pump only. A quiesced leader whose followers die keeps its role until a
     /// request wakes it.
     /// </summary>
-    internal bool LeadsLivingMajority =>
+    internal bool IsLeaderWithLiveQuorum =>
         replica.IsLeader && IsMajorityAlive(replica.Node.Configuration.Voters) && IsMajorityAlive(replica.Node.Configuration.OutgoingVoters);
 
     private bool IsMajorityAlive(IReadOnlyList<Member> voters) =>
-        voters.Count == 0 || voters.Count(voter => voter.Node == replica.Node.SelfId || watch.IsAlive(voter.Node)) > voters.Count / 2;
+        voters.Count == 0 || voters.Count(voter => voter.Node == replica.Node.SelfId || liveness.IsAlive(voter.Node)) > voters.Count / 2;
 
     private sealed class DescribeOwnOperation : ReplicaOperation
     {
@@ -137,7 +137,7 @@ internal sealed class RaftMembers(RaftReplica replica, PeerLivenessMonitor watch
 
         internal override void Abandon(RaftReplica replica) => replica.Defer(this);
 
-        internal override void Threw(RaftReplica replica) => replica.Defer(this);
+        internal override void OnException(RaftReplica replica) => replica.Defer(this);
 
         public void Deliver() => _completion.TrySetResult(_found);
     }

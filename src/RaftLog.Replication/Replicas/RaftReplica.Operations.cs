@@ -9,20 +9,20 @@ namespace RaftLog.Replication.Replicas;
 /// <content>Mailbox operations for the replica as a whole. Each helper class defines its own operations.</content>
 internal sealed partial class RaftReplica
 {
-    private sealed class StartOperation(bool isFirstOfNew) : ReplicaOperation
+    private sealed class StartOperation(bool isInitialCandidate) : ReplicaOperation
     {
         internal override void Execute(RaftReplica replica)
         {
             replica._hardState.Started();
             replica.Corruption.Started();
-            replica.Origin.Report();
-            replica.Campaigns.Started(isFirstOfNew);
+            replica.MissedCompaction.Report();
+            replica.Campaigns.Started(isInitialCandidate);
         }
 
         internal override void Abandon(RaftReplica replica)
         {
             if (replica.Corruption.IsClosedForRepair) replica.Corruption.StartedClosed();
-            if (replica.Corruption.MayRecover) replica.Defer(new ReopeningWanted(replica));
+            if (replica.Corruption.MayRecover) replica.Defer(new ReopenRequest(replica));
         }
     }
 
@@ -41,7 +41,7 @@ internal sealed partial class RaftReplica
 
             // Drop the tick if the group has quiesced since it was posted.
             if (replica.Node.IsAsleep) return;
-            replica.Sleep.TickBegan();
+            replica.Quiescence.TickBegan();
             replica.Node.Tick();
             replica.Campaigns.Ticked();
             replica._hasTicked = true;
@@ -54,7 +54,7 @@ internal sealed partial class RaftReplica
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Divergence.Has(message.Term))
+            if (replica.Divergence.IsDivergedFrom(message.Term))
             {
                 Abandon(replica);
                 return;
@@ -66,14 +66,14 @@ internal sealed partial class RaftReplica
             }
 
             if (message.Chunk is { } chunk) replica._borrowed.Add(chunk);
-            if (replica.Repair.Takes(message) || replica.Cleaned.Takes(message)) return;
+            if (replica.Repair.TryHandle(message) || replica.CompactionTracker.TryHandle(message)) return;
             if (!replica.Backlog.TryAccept(entries)) return;
-            if (replica.Origin.Admits(message, entries)) replica.Node.Step(message, entries);
+            if (replica.MissedCompaction.Admits(message, entries)) replica.Node.Step(message, entries);
         }
 
         internal override void Abandon(RaftReplica replica)
         {
-            if (replica.Health != PartitionHealth.Damaged || !replica.Repair.Takes(message)) replica.Corruption.HeardWhileClosed(message);
+            if (replica.Health != ReplicaHealth.Damaged || !replica.Repair.TryHandle(message)) replica.Corruption.OnMessageWhileClosed(message);
             foreach (var entry in entries) entry.Payload?.Release();
             message.Chunk?.Release();
         }
@@ -92,11 +92,11 @@ internal sealed partial class RaftReplica
     {
         internal override void Execute(RaftReplica replica)
         {
-            if (replica.Health > PartitionHealth.DiskFull) return;
+            if (replica.Health > ReplicaHealth.DiskFull) return;
             replica.Backlog.SetStallCause(cause);
-            replica.Health = cause is null ? PartitionHealth.Healthy : PartitionHealth.DiskFull;
+            replica.Health = cause is null ? ReplicaHealth.Healthy : ReplicaHealth.DiskFull;
             if (cause is null) return;
-            if (replica.Node.IsLoneVoter()) replica.Decisions.Fail(CommandOutcome.StorageError);
+            if (replica.Node.IsLoneVoter()) replica.Commands.Fail(CommandOutcome.StorageError);
             replica._listener.DiskFilled();
         }
 
@@ -110,10 +110,10 @@ internal sealed partial class RaftReplica
         internal override void Execute(RaftReplica replica)
         {
             Log.StorageFailed(replica._services.Logger, replica.Name, failure);
-            replica.Stop(PartitionHealth.Failed);
+            replica.Stop(ReplicaHealth.Failed);
 
             // Reopen only after a disk error. A journal failure is broker-wide and permanent, and inconsistent state must not be reused.
-            if (failure.InnerException is DiskException) replica.Defer(new ReopeningWanted(replica));
+            if (failure.InnerException is DiskException) replica.Defer(new ReopenRequest(replica));
         }
 
         internal override void Abandon(RaftReplica replica)
@@ -121,7 +121,7 @@ internal sealed partial class RaftReplica
         }
     }
 
-    private sealed class ReopeningWanted(RaftReplica replica) : IDeferred
+    private sealed class ReopenRequest(RaftReplica replica) : IDeferred
     {
         public void Deliver() => replica._services.ReopenLater(replica);
     }

@@ -33,7 +33,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private long _nodeGeneration;
     private bool _hasTicked;
     private bool _needsTicks;
-    private volatile bool _isLedWithOthers;
+    private volatile bool _isLeaderWithPeers;
 
     internal RaftReplica(
         RaftGroupId id,
@@ -45,28 +45,28 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         (Id, Settings, Store) = (id, settings, recovered.Log);
         (_services, _listener) = (services, listener);
-        Origin = new MissedCompactionDetector(this, services.Io);
-        Health = recovered.IsDamaged ? PartitionHealth.Damaged : PartitionHealth.Healthy;
+        MissedCompaction = new MissedCompactionDetector(this, services.Io);
+        Health = recovered.IsCorrupt ? ReplicaHealth.Damaged : ReplicaHealth.Healthy;
         Node = new RaftNode(settings.Raft, recovered.Restored, new LogView(Store), services.Random);
         _pump = new ReplicaPump(this, services.DeferredLists, services.DrainRoundsMax);
         _log = new ReplicatedLog(recovered, state, Node, services.Calendar, settings.StateIntervalBytes);
-        _entries = new LogEntrySource(Store, DamageFound);
+        _entries = new LogEntrySource(Store, ReportCorruption);
         _terms = new TermSource(Store, _entries);
         _shipping = new SnapshotShipping(this, services, _entries, recovered.Initial);
         _installation = new SnapshotInstallation(this, services, recovered.Incoming, _log);
         _elections = new ElectionReporter(this, services);
-        Members = new RaftMembers(this, services.Watch);
+        Members = new RaftMembers(this, services.Liveness);
         Handover = new LeadershipHandover(this, services);
         Campaigns = new EarlyCampaigns(this);
-        Sleep = new QuiescenceProtocol(this, services);
-        Decisions = new ReplicatedCommands(this, _log);
+        Quiescence = new QuiescenceProtocol(this, services);
+        Commands = new ReplicatedCommands(this, _log);
         Reads = new ConfirmedReads(this, _log);
         _hardState = new HardStateWriter(this, recovered, services.Journal);
         Durability = new AckDurability(this, _hardState);
         (Replay, Repair) = (recovered.Replay, new RangeRepair(this, services));
         Corruption = new CorruptionRepair(this, services, recovered);
         Divergence = new DivergedLogGuard(this, services.Logger);
-        Cleaned = new ReplicaCompactionTracker(this);
+        CompactionTracker = new ReplicaCompactionTracker(this);
         Backlog = new WriteBacklog(this, services);
         Store.Attach(this);
     }
@@ -91,10 +91,10 @@ internal sealed partial class RaftReplica : ILogObserver
     internal EarlyCampaigns Campaigns { get; }
 
     /// <summary>Quiesces and wakes the group.</summary>
-    internal QuiescenceProtocol Sleep { get; }
+    internal QuiescenceProtocol Quiescence { get; }
 
     /// <summary>Requests to the state machine.</summary>
-    internal ReplicatedCommands Decisions { get; }
+    internal ReplicatedCommands Commands { get; }
 
     /// <summary>Linearizable reads.</summary>
     internal ConfirmedReads Reads { get; }
@@ -115,10 +115,10 @@ internal sealed partial class RaftReplica : ILogObserver
     internal DivergedLogGuard Divergence { get; }
 
     /// <summary>The compaction progress of all replicas.</summary>
-    internal ReplicaCompactionTracker Cleaned { get; }
+    internal ReplicaCompactionTracker CompactionTracker { get; }
 
     /// <summary>Detects whether this replica missed compaction.</summary>
-    internal MissedCompactionDetector Origin { get; }
+    internal MissedCompactionDetector MissedCompaction { get; }
 
     /// <summary>The entries that wait for the disk.</summary>
     internal WriteBacklog Backlog { get; }
@@ -127,7 +127,7 @@ internal sealed partial class RaftReplica : ILogObserver
     internal int AwakeSlot { get; set; } = -1;
 
     /// <summary>True while this replica leads a group that has other members. Thread-safe.</summary>
-    internal bool IsLedWithOthers => _isLedWithOthers;
+    internal bool IsLeaderWithPeers => _isLeaderWithPeers;
 
     /// <summary>The state that the closing thread saves before closing the log; null if the last saved state is recent enough.</summary>
     internal LogSnapshot? LastState { get; private set; }
@@ -135,45 +135,45 @@ internal sealed partial class RaftReplica : ILogObserver
     // The following members are used only on the pump unless noted.
     internal RaftNode Node { get; }
 
-    internal PartitionHealth Health { get; private set; }
+    internal ReplicaHealth Health { get; private set; }
 
     internal LogIndex CommitIndex => _log.CommitIndex;
 
     internal Offset HighWatermark => _log.HighWatermark;
 
     /// <summary>Below this offset the log holds no superseded or aborted record.</summary>
-    internal Offset CleanedEnd => Origin.IsLeftBehind ? Offset.Zero : Offset.Max(Cleaned.End, _log.CleanedByAll);
+    internal Offset CleanedEnd => MissedCompaction.HasMissedCompaction ? Offset.Zero : Offset.Max(CompactionTracker.End, _log.CleanedByAll);
 
     internal long NowMs => _services.Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>True while this replica leads. False after a stop, although the core keeps its last role.</summary>
-    internal bool IsLeader => Node.IsLeader && Health < PartitionHealth.Failed;
+    internal bool IsLeader => Node.IsLeader && Health < ReplicaHealth.Failed;
 
     /// <summary>The known leader; none once the replica has stopped.</summary>
-    internal NodeId LeaderId => Health < PartitionHealth.Failed ? Node.LeaderId : NodeId.None;
+    internal NodeId LeaderId => Health < ReplicaHealth.Failed ? Node.LeaderId : NodeId.None;
 
     /// <summary>True for a running leader that has committed an entry in its term, and so may serve reads (Raft §8).</summary>
-    internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < PartitionHealth.Failed;
+    internal bool CanServe => Node.IsLeader && Node.HasCommittedOwnTerm && Health < ReplicaHealth.Failed;
 
     /// <summary>The number of messages waiting for the term and vote to become durable.</summary>
     internal int HeldMessages => _hardState.HeldMessages;
 
     /// <summary>True if no pending work prevents quiescing.</summary>
-    internal bool MayRest => Health == PartitionHealth.Healthy
-        && _hardState.MayRest && _shipping.MayRest && _installation.MayRest && Handover.MayRest && Decisions.MayRest && Reads.MayRest
-        && Corruption.MayRest && _listener.MayRest;
+    internal bool MayQuiesce => Health == ReplicaHealth.Healthy
+        && _hardState.MayQuiesce && _shipping.MayQuiesce && _installation.MayQuiesce && Handover.MayQuiesce && Commands.MayQuiesce && Reads.MayQuiesce
+        && Corruption.MayQuiesce && _listener.MayQuiesce;
 
     /// <summary>Posts an operation, which runs on the calling thread if the pump is idle. Thread-safe.</summary>
     internal void Post(ReplicaOperation operation) => _pump.Post(operation);
 
     /// <summary>Queues a callback to run after the current pump round.</summary>
-    internal void Defer(IDeferred answer) => _pump.Defer(answer);
+    internal void Defer(IDeferred response) => _pump.Defer(response);
 
-    internal void CheckOnPump() => _pump.CheckIsHere();
+    internal void CheckOnPump() => _pump.CheckOnPumpThread();
 
     /// <summary>Starts the replica. Thread-safe.</summary>
-    /// <param name="isFirstOfNew">True for the first replica of a new group, which campaigns at once.</param>
-    internal void Start(bool isFirstOfNew = false) => Post(new StartOperation(isFirstOfNew));
+    /// <param name="isInitialCandidate">True for the first replica of a new group, which campaigns at once.</param>
+    internal void Start(bool isInitialCandidate = false) => Post(new StartOperation(isInitialCandidate));
 
     /// <summary>Posts a tick, unless one is already queued. Thread-safe.</summary>
     internal void Tick() => _tick.PostTo(this);
@@ -187,13 +187,13 @@ internal sealed partial class RaftReplica : ILogObserver
     internal void PeerUnreachable(NodeId peer) => Post(new PeerUnreachableOperation(peer));
 
     /// <summary>Reports corruption found by a read. Thread-safe.</summary>
-    internal void DamageFound(LogCorruption damage) => Post(new CorruptionFoundOperation(damage));
+    internal void ReportCorruption(LogCorruption corruption) => Post(new CorruptionFoundOperation(corruption));
 
     /// <summary>Reports that the disk or the state journal no longer accepts writes. Thread-safe.</summary>
     internal void StorageFailed(StorageFailedException failure) => Post(new FailedOperation(failure));
 
     /// <summary>Persists the replica's flags, and holds messages until they are durable. Pump only.</summary>
-    internal void SaveDoubt() => _hardState.PersistFlags();
+    internal void PersistSuspectFlags() => _hardState.PersistFlags();
 
     void ILogObserver.Ackable(LogIndex lastIndex, Term term, long generation) => Post(new AckableOperation(lastIndex, term, generation));
 
@@ -228,8 +228,8 @@ internal sealed partial class RaftReplica : ILogObserver
     internal void Roll()
     {
         CheckOnPump();
-        CarryOutReady();
-        if (Health == PartitionHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex) _log.Roll(freesTheLog: true);
+        ProcessReady();
+        if (Health == ReplicaHealth.Healthy && Store.LastIndex >= Store.LastSegmentIndex) _log.Roll(freesTheLog: true);
     }
 
     /// <summary>
@@ -238,11 +238,11 @@ internal sealed partial class RaftReplica : ILogObserver
     /// </summary>
     internal void Send(in RaftMessage message)
     {
-        var namesLog = message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.InstallSnapshot;
-        if (namesLog && !(Node.IsLeader && Node.Term == message.Term)) return;
+        var readsLog = message.Kind is RaftMessageKind.AppendEntries or RaftMessageKind.InstallSnapshot;
+        if (readsLog && !(Node.IsLeader && Node.Term == message.Term)) return;
         if (message.Kind == RaftMessageKind.InstallSnapshot) _shipping.SendChunk(message);
         else if (WitnessId.IsWitness(message.ToReplica)) _services.Transport.Send(Id, message, _terms);
-        else if (namesLog && _log.CleanedByAll is { Value: > 0 } end) _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
+        else if (readsLog && _log.CleanedByAll is { Value: > 0 } end) _services.Transport.Send(Id, message with { CleanedEnd = end }, _entries);
         else _services.Transport.Send(Id, message, _entries);
     }
 
@@ -251,32 +251,32 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         _log.Commit(index);
         _listener.Committed(index);
-        Decisions.Complete();
+        Commands.Complete();
         Reads.Complete();
     }
 
     /// <summary>Stops the replica and fails all waiting requests.</summary>
-    internal void Stop(PartitionHealth health, bool keepsState = false)
+    internal void Stop(ReplicaHealth health, bool savesState = false)
     {
         CheckOnPump();
-        if (Health >= PartitionHealth.Failed && health != PartitionHealth.Closed) return;
-        if (keepsState && Health < PartitionHealth.Failed) LastState = _log.TakeDueState(isEnd: true);
+        if (Health >= ReplicaHealth.Failed && health != ReplicaHealth.Closed) return;
+        if (savesState && Health < ReplicaHealth.Failed) LastState = _log.TakeDueState(isEnd: true);
         Health = health;
-        _entries.LedTerm = Term.None;
-        Decisions.Fail(health == PartitionHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
+        _entries.LeaderTerm = Term.None;
+        Commands.Fail(health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
         Reads.Fail();
-        Handover.EndWhenOver();
+        Handover.EndIfFinished();
         _shipping.Drop();
         Repair.Stopped();
         _listener.Stopped();
     }
 
     /// <summary>Stops the replica on its pump, so that appends have ended, and then closes the log on the calling thread. Blocks.</summary>
-    internal LogCheckpoint? Close(bool keepsState = true)
+    internal LogCheckpoint? Close(bool savesState = true)
     {
-        using var isOver = new ManualResetEventSlim();
-        Post(new CloseOperation(isOver, keepsState));
-        isOver.Wait();
+        using var stopped = new ManualResetEventSlim();
+        Post(new CloseOperation(stopped, savesState));
+        stopped.Wait();
         if (LastState is { } state) Store.SaveState(state);
         return Store.Close();
     }
@@ -290,8 +290,8 @@ internal sealed partial class RaftReplica : ILogObserver
 
         _borrowed.Release();
         Backlog.RoundEnded();
-        if (Health >= PartitionHealth.Failed) Sleep.RoundEnded();
-        FollowNeedForTicks();
+        if (Health >= ReplicaHealth.Failed) Quiescence.RoundEnded();
+        UpdateTickRegistration();
         _listener.RoundEnded();
     }
 
@@ -301,42 +301,42 @@ internal sealed partial class RaftReplica : ILogObserver
         ReplicaOperation? running = null;
         try
         {
-            if (Health < PartitionHealth.Failed) Node.Willingness = Handover.Willingness;
+            if (Health < ReplicaHealth.Failed) Node.Willingness = Handover.Willingness;
             while ((running = next) is not null)
             {
                 next = running.Next;
                 running.Next = null;
-                if (Health >= PartitionHealth.Failed) running.Abandon(this);
+                if (Health >= ReplicaHealth.Failed) running.Abandon(this);
                 else running.Execute(this);
             }
 
-            if (Health < PartitionHealth.Failed)
+            if (Health < ReplicaHealth.Failed)
             {
-                CarryOutReady();
+                ProcessReady();
                 if (_hasTicked) AfterTick();
                 SaveStateWhenDue();
                 _hardState.SaveChangedFlags();
-                Sleep.RoundEnded();
+                Quiescence.RoundEnded();
                 Repair.RoundEnded();
                 Corruption.RoundEnded();
             }
         }
         catch (WitnessOvertakenException e)
         {
-            Corruption.BeginAnew(new LogCorruption(CorruptionKind.Overtaken, Store.Directory, 0, Store.LastIndex, e.Message));
+            Corruption.StopAndRefill(new LogCorruption(CorruptionKind.Diverged, Store.Directory, 0, Store.LastIndex, e.Message));
         }
-        catch (LogCorruptException e) when (RedundancyCheck.AreMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
+        catch (LogCorruptException e) when (RedundancyCheck.OthersFormMajority(Node.Configuration, new Member(Node.SelfId, Node.ReplicaUuid)))
         {
             // A truncation rebuilds the state from the remaining log, and this state machine cannot skip corrupt entries.
-            Corruption.BeginAnew(e.Damage);
+            Corruption.StopAndRefill(e.Corruption);
         }
 #pragma warning disable CA1031 // An exception must stop only this replica.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             Log.GroupFailed(_services.Logger, Name, e);
-            Stop(PartitionHealth.Failed);
-            running?.Threw(this);
+            Stop(ReplicaHealth.Failed);
+            running?.OnException(this);
         }
     }
 
@@ -347,23 +347,23 @@ internal sealed partial class RaftReplica : ILogObserver
         Handover.Ticked();
         _shipping.Ticked();
         Corruption.Ticked();
-        CarryOutReady();
-        Sleep.TickEnded();
+        ProcessReady();
+        Quiescence.TickEnded();
     }
 
-    private void CarryOutReady()
+    private void ProcessReady()
     {
-        _hardState.PersistChangedTrust();
+        _hardState.PersistRefillingChange();
         while (Node.TryTakeReady(out var ready))
         {
-            _entries.LedTerm = Node.IsLeader ? Node.Term : Term.None;
+            _entries.LeaderTerm = Node.IsLeader ? Node.Term : Term.None;
             if (ready.HardState is { } hardState) _hardState.Persist(hardState);
             if (ready.TruncateFrom is { } from) Truncate(from, ready.Entries);
             _log.Append(ready.Entries);
             _nodeGeneration = ready.LogGeneration;
             SendOrHold(ready.Messages);
             if (!ready.SnapshotChunks.IsEmpty) _installation.Write(ready.SnapshotChunks);
-            if (!ready.ReadStates.IsEmpty) Reads.Answered(ready.ReadStates);
+            if (!ready.ReadStates.IsEmpty) Reads.OnReadStates(ready.ReadStates);
             var commitIndex = ready.CommitIndex;
             var install = ready.InstallSnapshot;
             var (roleChanged, snapshotWanted) = (ready.RoleChanged, ready.SnapshotWanted);
@@ -373,13 +373,13 @@ internal sealed partial class RaftReplica : ILogObserver
             // another leader's.
             if (roleChanged) RoleChanged();
             if (commitIndex > CommitIndex) Commit(commitIndex);
-            else if (!Reads.MayRest) Reads.Complete();
+            else if (!Reads.MayQuiesce) Reads.Complete();
             if (install is not null) _installation.Install(install);
             if (snapshotWanted) _shipping.Read();
             _shipping.ReportUnavailable();
         }
 
-        Store.WriteAppended(mayWriteHere: !TickThread.IsCurrent);
+        Store.WriteAppended(mayWriteInline: !TickThread.IsCurrent);
     }
 
     /// <summary>
@@ -389,9 +389,9 @@ internal sealed partial class RaftReplica : ILogObserver
     private void RollBefore(EntryKind kind, Payload? payload, long nowMs)
     {
         // Time-based rolling depends on the timestamp of the segment's first batch, so append that batch now.
-        if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) CarryOutReady();
+        if (_borrowed.Bytes > 0 && kind == EntryKind.Data && Store.AwaitsFirstBatch) ProcessReady();
         if (!_log.IsFullFor(kind, payload, _borrowed.Bytes, nowMs, out _)) return;
-        CarryOutReady();
+        ProcessReady();
         if (_log.IsFullFor(kind, payload, 0, nowMs, out var freesTheLog)) _log.Roll(freesTheLog);
     }
 
@@ -400,7 +400,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         foreach (ref readonly var message in messages)
         {
-            if (message.Kind == RaftMessageKind.Heartbeat) Sleep.HeartbeatLeaves();
+            if (message.Kind == RaftMessageKind.Heartbeat) Quiescence.OnHeartbeatSent();
             _hardState.SendOrHold(message);
         }
     }
@@ -409,7 +409,7 @@ internal sealed partial class RaftReplica : ILogObserver
     {
         Invariant.Check(from > CommitIndex);
         if (from == new LogIndex(1)) _hardState.ExpectNoLog();
-        _log.Truncate(from, replacements, Cleaned.End);
+        _log.Truncate(from, replacements, CompactionTracker.End);
     }
 
     private void RoleChanged()
@@ -421,7 +421,7 @@ internal sealed partial class RaftReplica : ILogObserver
         }
         else
         {
-            Decisions.Fail(CommandOutcome.NotLeader);
+            Commands.Fail(CommandOutcome.NotLeader);
             _shipping.Drop();
             Handover.LeadershipEnded();
         }
@@ -436,7 +436,7 @@ internal sealed partial class RaftReplica : ILogObserver
     private void EntriesAckable(LogIndex lastIndex, Term term, long logGeneration)
     {
         if (logGeneration == Store.Generation) _hardState.ExpectLog();
-        Durability.ForgetMemoryWhenSynced();
+        Durability.ClearMemoryFlagWhenSynced();
         if (logGeneration != Store.Generation) return;
         if (_log.IsBeingReplaced) _installation.Finish();
         else if (!Corruption.Withholds(lastIndex, term, _nodeGeneration)) Node.EntriesAckable(lastIndex, term, _nodeGeneration);
@@ -455,10 +455,10 @@ internal sealed partial class RaftReplica : ILogObserver
     /// <summary>
     /// Subscribes to ticks or unsubscribes. A quiesced replica needs none, nor does a single-replica leader unless it is gaining members.
     /// </summary>
-    private void FollowNeedForTicks()
+    private void UpdateTickRegistration()
     {
-        _isLedWithOthers = Health < PartitionHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();
-        var needs = Health < PartitionHealth.Failed && !Node.IsAsleep && (!Node.IsLeader || _isLedWithOthers || _listener.NeedsTicks);
+        _isLeaderWithPeers = Health < ReplicaHealth.Failed && Node.IsLeader && !Node.IsLoneVoter();
+        var needs = Health < ReplicaHealth.Failed && !Node.IsAsleep && (!Node.IsLeader || _isLeaderWithPeers || _listener.NeedsTicks);
         if (needs == _needsTicks) return;
         _needsTicks = needs;
         _services.Awake.Set(this, needs);

@@ -8,8 +8,8 @@ namespace RaftLog.Replication.Replicas;
 /// <param name="Log">The opened log.</param>
 /// <param name="Restored">The initial state of the Raft core.</param>
 /// <param name="Flags">The replica's flags in the state journal.</param>
-/// <param name="IsDamaged">True if the log is corrupt and unusable. It is left untouched, and the replica neither serves nor votes.</param>
-internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored, ReplicaFlags Flags, bool IsDamaged)
+/// <param name="IsCorrupt">True if the log is corrupt and unusable. It is left untouched, and the replica neither serves nor votes.</param>
+internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored, ReplicaFlags Flags, bool IsCorrupt)
 {
     /// <summary>The configuration the group was created with. It applies until the log contains a newer one.</summary>
     internal required RaftConfiguration Initial { get; init; }
@@ -21,7 +21,7 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     internal required StateReplay Replay { get; init; }
 
     /// <summary>The corrupt ranges that recovery skipped; the log is used despite them.</summary>
-    internal IReadOnlyList<LogCorruption> PassedOver { get; init; } = [];
+    internal IReadOnlyList<LogCorruption> SkippedRanges { get; init; } = [];
 
     /// <summary>True if the log is in use although its corruption may hide the current members.</summary>
     internal bool MayLackConfiguration { get; init; }
@@ -36,5 +36,5 @@ internal sealed record RecoveredReplica(PartitionLog Log, RestoredState Restored
     internal PartitionLog? Failed { get; init; }
 
     /// <summary>False if the initial term and vote may not be durable yet.</summary>
-    internal required bool IsOnRecord { get; init; }
+    internal required bool IsPersisted { get; init; }
 }

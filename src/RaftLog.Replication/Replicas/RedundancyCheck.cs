@@ -9,7 +9,7 @@ namespace RaftLog.Replication.Replicas;
 internal static class RedundancyCheck
 {
     /// <summary>True when another voter holds records.</summary>
-    internal static bool Exist(RaftConfiguration configuration, Member self) =>
+    internal static bool HasOtherCopies(RaftConfiguration configuration, Member self) =>
         HasCopy(configuration.Voters, self) || HasCopy(configuration.OutgoingVoters, self);
 
     /// <summary>
@@ -18,10 +18,10 @@ internal static class RedundancyCheck
     /// <param name="configuration">The active configuration.</param>
     /// <param name="self">The replica.</param>
     /// <param name="isAlive">Selects the brokers to count; null counts all.</param>
-    internal static bool AreMajority(RaftConfiguration configuration, Member self, Func<NodeId, bool>? isAlive = null) =>
-        Exist(configuration, self)
-        && AreMajority(configuration.Voters, self, isAlive)
-        && (!configuration.IsJoint || AreMajority(configuration.OutgoingVoters, self, isAlive));
+    internal static bool OthersFormMajority(RaftConfiguration configuration, Member self, Func<NodeId, bool>? isAlive = null) =>
+        HasOtherCopies(configuration, self)
+        && OthersFormMajority(configuration.Voters, self, isAlive)
+        && (!configuration.IsJoint || OthersFormMajority(configuration.OutgoingVoters, self, isAlive));
 
     private static bool HasCopy(IReadOnlyList<Member> voters, Member self)
     {
@@ -33,7 +33,7 @@ internal static class RedundancyCheck
         return false;
     }
 
-    private static bool AreMajority(IReadOnlyList<Member> voters, Member self, Func<NodeId, bool>? isAlive)
+    private static bool OthersFormMajority(IReadOnlyList<Member> voters, Member self, Func<NodeId, bool>? isAlive)
     {
         var others = 0;
         for (var i = 0; i < voters.Count; i++)

@@ -15,12 +15,12 @@ namespace RaftLog.Replication.Replicas;
 internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
 {
     /// <summary>The longest pause, as a multiple of <see cref="ReplicaSettings.RebalanceTicks"/>: five minutes.</summary>
-    private const int PauseMax = 60;
+    private const int BackoffIntervalsMax = 60;
 
     private readonly RaftNode _node = replica.Node;
     private readonly int _electionTimeoutTicks = replica.Settings.Raft.ElectionTimeoutTicks;
     private (LogIndex Last, Term Term, long Generation)? _withheld;
-    private bool _isUnderWay;
+    private bool _isInProgress;
     private long _ticks;
     private long _dueAt = -1;
     private int _pauseTicks;
@@ -47,23 +47,23 @@ internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
         }
 
         if (_ticks < _dueAt) return;
-        if (_isUnderWay) End();
+        if (_isInProgress) End();
         else Begin();
     }
 
     /// <summary>Withholds a flush completion during an attempt. Returns false if the caller should pass it to the core.</summary>
     internal bool Withholds(LogIndex last, Term term, long generation)
     {
-        if (_isUnderWay) _withheld = (last, term, generation);
-        return _isUnderWay;
+        if (_isInProgress) _withheld = (last, term, generation);
+        return _isInProgress;
     }
 
     /// <summary>Ends the attempt and acknowledges the withheld entries.</summary>
     internal void End()
     {
-        if (!_isUnderWay) return;
-        _isUnderWay = false;
-        _pauseTicks = Math.Min(_pauseTicks * 2, replica.Settings.RebalanceTicks * PauseMax);
+        if (!_isInProgress) return;
+        _isInProgress = false;
+        _pauseTicks = Math.Min(_pauseTicks * 2, replica.Settings.RebalanceTicks * BackoffIntervalsMax);
         _dueAt = _ticks + _pauseTicks + random.Next(_pauseTicks);
         if (_withheld is not { } report) return;
         _withheld = null;
@@ -72,7 +72,7 @@ internal sealed class RedundancyProbe(RaftReplica replica, IRandom random)
 
     private void Begin()
     {
-        _isUnderWay = true;
+        _isInProgress = true;
         _dueAt = _ticks + TicksMax;
         _node.RequestEntry();
     }

@@ -14,26 +14,26 @@ namespace RaftLog.Replication.Replicas;
 /// </remarks>
 internal sealed class ReplicaCompactionTracker(RaftReplica replica)
 {
-    private Dictionary<Member, Offset>? _answers;
-    private (Term Term, LogIndex Configuration) _askedIn;
+    private Dictionary<Member, Offset>? _responses;
+    private (Term Term, LogIndex Configuration) _requestedIn;
 
     /// <summary>The offset up to which this replica's log is durably compacted.</summary>
     internal Offset End { get; set; }
 
     /// <summary>On a leader, returns the minimum reported <see cref="End"/> of all non-witness members, and queries the members that lag.</summary>
-    internal Offset ByAll()
+    internal Offset PollCleanedByAll()
     {
         var node = replica.Node;
 
         // Wait for a pending configuration change: a removed member returns if the change does not commit.
         if (!replica.IsLeader || node.ConfigurationIndex > replica.CommitIndex) return Offset.Zero;
-        if (_answers is null || _askedIn != (node.Term, node.ConfigurationIndex)) (_answers, _askedIn) = ([], (node.Term, node.ConfigurationIndex));
+        if (_responses is null || _requestedIn != (node.Term, node.ConfigurationIndex)) (_responses, _requestedIn) = ([], (node.Term, node.ConfigurationIndex));
         var least = End;
         foreach (var member in node.Configuration.AllMembers())
         {
             if (member.IsWitness || member.Node == node.SelfId) continue;
-            if (IsBeingRefilled(member)) _answers.Remove(member);
-            var end = _answers.GetValueOrDefault(member);
+            if (IsBeingRefilled(member)) _responses.Remove(member);
+            var end = _responses.GetValueOrDefault(member);
             if (end < End) Send(RaftMessageKind.CleanedRequest, member, End);
             least = Offset.Min(least, end);
         }
@@ -42,13 +42,13 @@ internal sealed class ReplicaCompactionTracker(RaftReplica replica)
     }
 
     /// <summary>Handles a CleanedRequest or CleanedResponse. Returns false for any other message.</summary>
-    internal bool Takes(in RaftMessage message)
+    internal bool TryHandle(in RaftMessage message)
     {
         if (message.Kind is not (RaftMessageKind.CleanedRequest or RaftMessageKind.CleanedResponse)) return false;
         var (node, sender) = (replica.Node, new Member(message.From, message.FromReplica));
         if (message.Term != node.Term || message.ToReplica != node.ReplicaUuid || message.CleanedEnd < Offset.Zero) return true;
         if (message.Kind == RaftMessageKind.CleanedRequest) Send(RaftMessageKind.CleanedResponse, sender, Offset.Min(End, message.CleanedEnd));
-        else if (_answers is not null && node.Configuration.IsMember(sender)) _answers[sender] = message.CleanedEnd;
+        else if (_responses is not null && node.Configuration.IsMember(sender)) _responses[sender] = message.CleanedEnd;
         return true;
     }
 

@@ -15,7 +15,7 @@ internal abstract class ReplicaOperation
     internal abstract void Abandon(RaftReplica replica);
 
     /// <summary>Called after the operation threw and stopped the replica. Must complete any waiting caller.</summary>
-    internal virtual void Threw(RaftReplica replica)
+    internal virtual void OnException(RaftReplica replica)
     {
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
     private readonly Lock _lock = new();
     private ReplicaOperation? _head;
     private ReplicaOperation? _tail;
-    private bool _isDrained;
+    private bool _isDraining;
     private List<IDeferred> _deferred = [];
     private int _thread;
 
@@ -27,22 +27,22 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
             if (_tail is null) _head = operation;
             else _tail.Next = operation;
             _tail = operation;
-            if (_isDrained) return;
-            _isDrained = true;
+            if (_isDraining) return;
+            _isDraining = true;
         }
 
         Drain();
     }
 
     /// <summary>Queues a callback to run after the current round.</summary>
-    internal void Defer(IDeferred answer)
+    internal void Defer(IDeferred response)
     {
-        CheckIsHere();
-        _deferred.Add(answer);
+        CheckOnPumpThread();
+        _deferred.Add(response);
     }
 
     /// <summary>Throws unless the calling thread is running the pump.</summary>
-    internal void CheckIsHere() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
+    internal void CheckOnPumpThread() => Invariant.Check(_thread == Environment.CurrentManagedThreadId);
 
     private void Drain()
     {
@@ -56,10 +56,10 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
             if (_deferred.Count == 0) continue;
 
             // If the mailbox is empty, release the pump before the callbacks. Otherwise keep it, so operations posted by callbacks are queued.
-            var answers = _deferred;
+            var responses = _deferred;
             _deferred = lists.Rent();
             var isReleased = TryRelease();
-            Deliver(answers);
+            Deliver(responses);
             if (isReleased) return;
         }
 
@@ -72,7 +72,7 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         lock (_lock)
         {
             var head = _head;
-            if (head is null) _isDrained = false;
+            if (head is null) _isDraining = false;
             _head = _tail = null;
             return head;
         }
@@ -84,15 +84,15 @@ internal sealed class ReplicaPump(RaftReplica replica, DeferredListPool lists, i
         lock (_lock)
         {
             if (_head is not null) return false;
-            _isDrained = false;
+            _isDraining = false;
             return true;
         }
     }
 
-    private void Deliver(List<IDeferred> answers)
+    private void Deliver(List<IDeferred> responses)
     {
-        foreach (var answer in answers) answer.Deliver();
-        answers.Clear();
-        lists.Return(answers);
+        foreach (var response in responses) response.Deliver();
+        responses.Clear();
+        lists.Return(responses);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// <summary>
     /// True if a replica without a journal record starts as a suspect, because a rollback may have erased its acknowledged entries.
     /// </summary>
-    internal bool DistrustsNew { get; init; }
+    internal bool MarksNewAsSuspect { get; init; }
 
     /// <summary>
     /// This replica's previous, closed log instance, if it had a disk failure or an unreadable tail in this process; otherwise null.
@@ -49,13 +49,13 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         LogOptions options,
         IReplicatedState state,
         bool acksFromMemory,
-        LogCorruption? foundDamage = null)
+        LogCorruption? knownCorruption = null)
     {
         var key = IsWitness ? id.ForWitness : id;
         var isKnown = environment.Journal.TryGet(key, out var replica);
         if (!isKnown)
         {
-            var flags = (acksFromMemory ? ReplicaFlags.MemoryDurability : ReplicaFlags.None) | (DistrustsNew ? ReplicaFlags.Suspect : ReplicaFlags.None);
+            var flags = (acksFromMemory ? ReplicaFlags.MemoryDurability : ReplicaFlags.None) | (MarksNewAsSuspect ? ReplicaFlags.Suspect : ReplicaFlags.None);
             var uuid = IsWitness ? WitnessId.Of(environment.Directory.NodeUuid) : environment.Directory.NodeUuid;
             replica = new JournaledReplica(Term.Zero, NodeId.None, uuid, flags);
             environment.Journal.Save(key, replica);
@@ -63,44 +63,44 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
         }
 
         // A replica that was recently open in this process, or was reassigned away, may have a vote that is not durable yet.
-        var isYoung = isKnown && (Failed is not null || foundDamage is not null || (replica.Flags & ReplicaFlags.Refilling) != 0);
-        var isOnRecord = !isYoung || environment.Journal.IsSettled;
-        var flagsOnRecord = replica.Flags;
+        var mayHavePendingSaves = isKnown && (Failed is not null || knownCorruption is not null || (replica.Flags & ReplicaFlags.Refilling) != 0);
+        var isPersisted = !mayHavePendingSaves || environment.Journal.IsFullySynced;
+        var persistedFlags = replica.Flags;
         if ((replica.Flags & ReplicaFlags.MemoryDurability) != 0 && (Failed is { Failure: not null } || ReadOnlyLog.HasFailedSync(environment.Directory.Disk, directory)))
         {
             replica = replica with { Flags = replica.Flags | ReplicaFlags.Suspect };
 
             // Opening the log clears the failed-fsync marker, so persist the flag first. A running broker does not wait for a stalled journal.
-            if (Failed is null || environment.Journal.IsSettled) PutSuspicionOnRecord(key);
+            if (Failed is null || environment.Journal.IsFullySynced) PersistSuspectFlag(key);
         }
 
         var services = ServicesOf(environment);
         var recovered = OpenLog(CorruptionTolerance.None);
-        if (foundDamage is { } found) recovered.Log.MarkDamaged(found);
-        var passedOver = new List<LogCorruption>();
-        var replay = TryRestoreState(recovered, state, passedOver);
+        if (knownCorruption is { } found) recovered.Log.MarkCorrupt(found);
+        var skippedRanges = new List<LogCorruption>();
+        var replay = TryRestoreState(recovered, state, skippedRanges);
         var isRefilled = false;
-        var damagedLog = new CorruptLogPolicy(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
+        var policy = new CorruptLogPolicy(RaftConfiguration.Create(voters), Reported, new Member(environment.Directory.NodeId, replica.ReplicaUuid));
 
         // No election relies on a refilling replica's log, so its refill can simply restart. A witness has no records, but a full replica may need
         // its vote, so its log is kept if the read error may be transient.
-        var isWaitedFor = !IsWitness || recovered.Log.Damage is { Kind: CorruptionKind.UnreadableEnd };
-        var beginsAnew = foundDamage is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;
-        if (recovered.Log.Damage is { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } refusal && recovered.HasSegments && !beginsAnew)
+        var isWaitedFor = !IsWitness || recovered.Log.Corruption is { Kind: CorruptionKind.UnreadableEnd };
+        var mustRefill = knownCorruption is not null || !isWaitedFor || (replica.Flags & ReplicaFlags.Refilling) != 0;
+        if (recovered.Log.Corruption is { Kind: not (CorruptionKind.UnsupportedFormat or CorruptionKind.ForeignGroup) } openFailure && recovered.HasSegments && !mustRefill)
         {
             recovered.Log.Close();
-            recovered = state.MayLackEntries ? damagedLog.Open(OpenLog, refusal) : CorruptLogPolicy.AskForMembers(OpenLog, refusal);
-            if (recovered.HasGivenUpEnd) Log.EndLost(logger, ReplicaFolders.NameOf(directory), refusal.ToString());
-            if (recovered.Log.Damage is null) passedOver.AddRange(recovered.PassedOver);
-            replay = TryRestoreState(recovered, state, passedOver);
+            recovered = state.MayLackEntries ? policy.Open(OpenLog, openFailure) : CorruptLogPolicy.ReadMembersAndClose(OpenLog, openFailure);
+            if (recovered.HasDiscardedTail) Log.EndLost(logger, ReplicaFolders.NameOf(directory), openFailure.ToString());
+            if (recovered.Log.Corruption is null) skippedRanges.AddRange(recovered.SkippedRanges);
+            replay = TryRestoreState(recovered, state, skippedRanges);
         }
 
         // A log written by a later release is valid and is left for that release. Other logs are quarantined only once another replica leads.
-        var mayBeFilled = recovered.Log.Damage is { Kind: not CorruptionKind.UnsupportedFormat } && (beginsAnew || damagedLog.MayBeFilled(recovered));
-        var awaitsLeader = mayBeFilled && !beginsAnew && recovered.HasSegments;
-        if (mayBeFilled && !awaitsLeader)
+        var mayBeRefilled = recovered.Log.Corruption is { Kind: not CorruptionKind.UnsupportedFormat } && (mustRefill || policy.MayBeRefilled(recovered));
+        var awaitsLeader = mayBeRefilled && !mustRefill && recovered.HasSegments;
+        if (mayBeRefilled && !awaitsLeader)
         {
-            var reason = recovered.Log.Damage!.ToString(); // mayBeFilled implies that Damage is set
+            var reason = recovered.Log.Corruption!.ToString(); // mayBeRefilled implies that Damage is set
             if (IsWitness) Log.WitnessBeginsAnew(logger, ReplicaFolders.NameOf(directory), reason);
             else Log.ReplicaQuarantined(logger, ReplicaFolders.NameOf(directory), reason);
             recovered.Log.Close();
@@ -110,29 +110,29 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             if (IsWitness) environment.Directory.MoveToTrash(directory);
             else environment.Directory.Quarantine(directory);
             recovered = PartitionLog.Open(environment.Directory.Disk, directory, key, options, checkpoint: null, services);
-            Invariant.Check(recovered.Log.Damage is null && recovered.Log.LastIndex == LogIndex.Zero);
+            Invariant.Check(recovered.Log.Corruption is null && recovered.Log.LastIndex == LogIndex.Zero);
             state.Restore(LogIndex.Zero, default);
             (isRefilled, replay) = (true, new StateReplay(recovered.Log, state));
         }
 
         // The read error may be transient, so fail and allow a retry.
-        if (recovered.Log.Damage is { Kind: CorruptionKind.UnreadableEnd } unread && !awaitsLeader)
+        if (recovered.Log.Corruption is { Kind: CorruptionKind.UnreadableEnd } unread && !awaitsLeader)
         {
             recovered.Log.Close();
             throw new StorageFailedException(unread.Path, unread.Problem);
         }
 
-        if (IsAheadOfItsVotes(recovered.Log, replica)) (replica, isOnRecord) = (replica with { Term = recovered.Log.LastTerm, Vote = NodeId.None }, false);
-        if (recovered.Log.Damage is { } remaining) Log.ReplicaDamaged(logger, ReplicaFolders.NameOf(directory), remaining.ToString());
-        var isDamaged = recovered.Log.Damage is not null;
-        return new RecoveredReplica(recovered.Log, Restore(recovered, replica, voters, isDamaged, isRefilled), flagsOnRecord, isDamaged)
+        if (IsLogAheadOfJournal(recovered.Log, replica)) (replica, isPersisted) = (replica with { Term = recovered.Log.LastTerm, Vote = NodeId.None }, false);
+        if (recovered.Log.Corruption is { } remaining) Log.ReplicaDamaged(logger, ReplicaFolders.NameOf(directory), remaining.ToString());
+        var isCorrupt = recovered.Log.Corruption is not null;
+        return new RecoveredReplica(recovered.Log, Restore(recovered, replica, voters, isCorrupt, isRefilled), persistedFlags, isCorrupt)
         {
             Initial = RaftConfiguration.Create(voters),
             Incoming = new IncomingSnapshot(environment.Directory.Disk, directory, id),
-            IsOnRecord = isOnRecord,
+            IsPersisted = isPersisted,
             Replay = replay,
-            PassedOver = isRefilled ? [] : passedOver,
-            MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasGivenUpEnd,
+            SkippedRanges = isRefilled ? [] : skippedRanges,
+            MayLackConfiguration = recovered.MayLackConfiguration && recovered.HasDiscardedTail,
             AwaitsLeader = awaitsLeader,
             Reported = Reported,
             Failed = Failed,
@@ -140,17 +140,17 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
 
         RecoveredLog OpenLog(CorruptionTolerance tolerance)
         {
-            if (tolerance == CorruptionTolerance.GivesUpEnd)
+            if (tolerance == CorruptionTolerance.DiscardTail)
             {
                 // Persist the suspect flag before dropping the checkpoint, which is the only evidence of the lost tail.
-                PutSuspicionOnRecord(key);
+                PersistSuspectFlag(key);
                 environment.Checkpoint?.Forget(key, LogIndex.Zero);
             }
 
             var log = PartitionLog.Open(
                 environment.Directory.Disk, directory, key, options, LastSynced(key, replica), services, hasFailed: Failed is { Failure: not null }, tolerance);
-            if (log.Verdict == RecoveryOutcome.TornTail) Log.TornTail(logger, ReplicaFolders.NameOf(directory), log.BytesCut);
-            if (IsGone(log, replica)) log.Log.MarkDamaged(Gone(directory));
+            if (log.Outcome == RecoveryOutcome.TornTail) Log.TornTail(logger, ReplicaFolders.NameOf(directory), log.BytesTruncated);
+            if (IsLogMissing(log, replica)) log.Log.MarkCorrupt(MissingLog(directory));
             return log;
         }
     }
@@ -158,7 +158,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// <summary>
     /// Durably marks the replica as suspect. Call it before removing the evidence, so that a crash cannot leave the replica trusted. Blocks.
     /// </summary>
-    private void PutSuspicionOnRecord(RaftGroupId key)
+    private void PersistSuspectFlag(RaftGroupId key)
     {
         environment.Journal.AddFlags(key, ReplicaFlags.Suspect);
         environment.Journal.MakeDurable();
@@ -198,10 +198,10 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// <summary>
     /// True if the journal lists a log that is missing. An empty replica with its old identity could elect a leader that lacks acknowledged entries.
     /// </summary>
-    private static bool IsGone(RecoveredLog recovered, in JournaledReplica replica) =>
+    private static bool IsLogMissing(RecoveredLog recovered, in JournaledReplica replica) =>
         (replica.Flags & (ReplicaFlags.HasLog | ReplicaFlags.Refilling)) == ReplicaFlags.HasLog
         && !MayHaveLostAll(recovered, replica)
-        && recovered.Log.Damage is null
+        && recovered.Log.Corruption is null
         && recovered.Log.LastIndex == LogIndex.Zero
         && recovered.LatestSnapshot is null;
 
@@ -210,41 +210,41 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// still exist, because the file name and header are durable before the first entry.
     /// </summary>
     private static bool MayHaveLostAll(RecoveredLog recovered, in JournaledReplica replica) =>
-        recovered.HasSegments && (recovered.HasGivenUpEnd || (replica.Flags & ReplicaFlags.Suspect) != 0);
+        recovered.HasSegments && (recovered.HasDiscardedTail || (replica.Flags & ReplicaFlags.Suspect) != 0);
 
     /// <summary>
     /// A data directory copied from a running broker may have a log that is newer than its journal. The lost vote is harmless, because a suspect's
     /// vote does not count toward a majority.
     /// </summary>
-    private static bool IsAheadOfItsVotes(PartitionLog log, in JournaledReplica replica) =>
-        (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Damage is null && log.LastTerm > replica.Term;
+    private static bool IsLogAheadOfJournal(PartitionLog log, in JournaledReplica replica) =>
+        (replica.Flags & ReplicaFlags.Suspect) != 0 && log.Corruption is null && log.LastTerm > replica.Term;
 
-    private static LogCorruption Gone(string directory) => new(
+    private static LogCorruption MissingLog(string directory) => new(
         CorruptionKind.Missing, directory, 0, new LogIndex(1), "the log is missing, although this broker has written to it; restore the folder, or delete the topic");
 
     /// <summary>Recovery skips checkpointed data, so corruption there first appears during this replay. The log is then marked corrupt.</summary>
-    private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogCorruption> passedOver)
+    private static StateReplay TryRestoreState(RecoveredLog recovered, IReplicatedState state, List<LogCorruption> skippedRanges)
     {
         var replay = new StateReplay(recovered.Log, state);
         try
         {
-            if (recovered.Log.Damage is null) replay.RestoreAtOpen(recovered.LatestSnapshot, passedOver);
+            if (recovered.Log.Corruption is null) replay.RestoreAtOpen(recovered.LatestSnapshot, skippedRanges);
         }
         catch (LogCorruptException e)
         {
-            recovered.Log.MarkDamaged(e.Damage);
+            recovered.Log.MarkCorrupt(e.Corruption);
         }
 
         return replay;
     }
 
-    private RestoredState Restore(RecoveredLog recovered, in JournaledReplica replica, IReadOnlyList<Member> voters, bool isDamaged, bool isRefilled)
+    private RestoredState Restore(RecoveredLog recovered, in JournaledReplica replica, IReadOnlyList<Member> voters, bool isCorrupt, bool isRefilled)
     {
         var log = recovered.Log;
         var boundary = log.FirstIndex - 1;
         var (atBoundary, later) = Configurations(recovered, voters, boundary);
-        var inForce = later.Count > 0 ? later[^1].Configuration : atBoundary;
-        var missed = MissedConfiguration(replica.Flags, recovered, inForce);
+        var current = later.Count > 0 ? later[^1].Configuration : atBoundary;
+        var missed = MissedConfiguration(replica.Flags, recovered, current);
         return new RestoredState
         {
             HardState = new HardState(replica.Term, replica.Vote, replica.ReplicaUuid),
@@ -252,7 +252,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             LaterConfigurations = later,
             AckableIndex = log.LastIndex,
             CommitIndex = boundary,
-            IsSuspect = isDamaged || isRefilled || missed is not null || IsSuspect(replica.Flags, recovered, inForce),
+            IsSuspect = isCorrupt || isRefilled || missed is not null || IsSuspect(replica.Flags, recovered, current),
             IsRefilling = isRefilled || (replica.Flags & ReplicaFlags.Refilling) != 0,
             MissedConfiguration = missed,
             ElectionFloor = ElectionFloor,
@@ -263,17 +263,17 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
     /// A sole voter has no peer to compare with, so it ignores the suspect flag, except in memory mode, where the possible loss is logged on
     /// election.
     /// </summary>
-    private bool IsSuspect(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration inForce) => recovered.HasGivenUpEnd
-        || ((flags & ReplicaFlags.Suspect) != 0 && (IsWitness || inForce.HasOthersThan(environment.Directory.NodeId) || (flags & ReplicaFlags.MemoryDurability) != 0));
+    private bool IsSuspect(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current) => recovered.HasDiscardedTail
+        || ((flags & ReplicaFlags.Suspect) != 0 && (IsWitness || current.HasOthersThan(environment.Directory.NodeId) || (flags & ReplicaFlags.MemoryDurability) != 0));
 
     /// <summary>
     /// Returns the index of a reported voter addition that a suspect's log lacks, or null. Such a replica could otherwise help former members elect a
     /// leader without their replacements.
     /// </summary>
-    private LogIndex? MissedConfiguration(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration inForce)
+    private LogIndex? MissedConfiguration(ReplicaFlags flags, RecoveredLog recovered, RaftConfiguration current)
     {
-        if (IsWitness || ((flags & ReplicaFlags.Suspect) == 0 && !recovered.HasGivenUpEnd)) return null;
-        return Reported?.NotBefore(recovered) is { } members && members.Voters.Any(voter => !inForce.IsVoter(voter)) ? Reported.Index ?? new LogIndex(long.MaxValue) : null;
+        if (IsWitness || ((flags & ReplicaFlags.Suspect) == 0 && !recovered.HasDiscardedTail)) return null;
+        return Reported?.NotBefore(recovered) is { } members && members.Voters.Any(voter => !current.IsVoter(voter)) ? Reported.Index ?? new LogIndex(long.MaxValue) : null;
     }
 
     private static (RaftConfiguration AtBoundary, List<(LogIndex Index, RaftConfiguration Configuration)> Later) Configurations(
@@ -286,7 +286,7 @@ internal sealed class ReplicaRecovery(ReplicationEnvironment environment, ILogge
             if (!RaftConfiguration.TryRead(entry.Bytes.Span, out var configuration) || configuration is null)
                 throw new InvalidDataException($"The configuration at index {entry.Index} cannot be read by this version of RaftLog.");
             if (entry.Index <= boundary) atBoundary = configuration;
-            else if (recovered.Log.Damage is null) later.Add((entry.Index, configuration)); // a closed log has no entries
+            else if (recovered.Log.Corruption is null) later.Add((entry.Index, configuration)); // a closed log has no entries
         }
 
         return (atBoundary, later);

@@ -9,7 +9,7 @@ internal sealed record ReplicaSettings
     internal required RaftOptions Raft { get; init; }
 
     /// <summary>The idle ticks after which a leader offers to quiesce the group.</summary>
-    internal int SleepAfterTicks { get; init; } = int.MaxValue;
+    internal int QuiesceAfterTicks { get; init; } = int.MaxValue;
 
     /// <summary>The campaigns of a lost broker's groups begin within this many ticks; at least 1.</summary>
     internal int CampaignSpreadTicks { get; init; } = 1;
@@ -29,8 +29,8 @@ internal sealed record ReplicaSettings
     /// <summary>Derives the settings from the broker's options.</summary>
     /// <param name="environment">The broker.</param>
     /// <param name="acksFromMemory">See <see cref="AcksFromMemory"/>.</param>
-    /// <param name="isReadEverywhere">True if followers also read the state, and so must learn of commits immediately.</param>
-    internal static ReplicaSettings Of(ReplicationEnvironment environment, bool acksFromMemory, bool isReadEverywhere = false)
+    /// <param name="announcesCommits">True if followers also read the state, and so must learn of commits immediately.</param>
+    internal static ReplicaSettings Of(ReplicationEnvironment environment, bool acksFromMemory, bool announcesCommits = false)
     {
         var options = environment.Options;
         return new ReplicaSettings
@@ -42,7 +42,7 @@ internal sealed record ReplicaSettings
                 HeartbeatTicks = options.HeartbeatTicks,
                 InSyncTicks = (int)Math.Clamp(options.ReplicaLagMax / options.TickInterval, 1, int.MaxValue),
                 MaxUncommittedBytes = options.UncommittedBytesMax,
-                AnnounceCommits = isReadEverywhere,
+                AnnounceCommits = announcesCommits,
 
                 // Reads use a quorum round trip instead of a lease. A restarted replica may therefore vote immediately, and elections need not wait
                 // for a dead broker's lease.
@@ -52,7 +52,7 @@ internal sealed record ReplicaSettings
             DeferralTicksMax = (long)(options.PreferredLeaderDeferralMax / options.TickInterval),
             AcksFromMemory = acksFromMemory,
             StateIntervalBytes = options.StateIntervalBytes,
-            SleepAfterTicks = options.SleepAfter < TimeSpan.Zero ? int.MaxValue : (int)(options.SleepAfter / options.TickInterval),
+            QuiesceAfterTicks = options.QuiesceAfter < TimeSpan.Zero ? int.MaxValue : (int)(options.QuiesceAfter / options.TickInterval),
             CampaignSpreadTicks = Math.Max(1, options.ElectionTimeoutTicks / 3),
             CampaignTurnTicks = Math.Max(1, options.ElectionTimeoutTicks / 4),
         };

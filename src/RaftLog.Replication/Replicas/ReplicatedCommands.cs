@@ -10,41 +10,41 @@ namespace RaftLog.Replication.Replicas;
 /// </summary>
 internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
 {
-    private readonly Queue<ParkedDecision> _parked = new();
+    private readonly Queue<PendingCommand> _pending = new();
 
     /// <summary>True if no command is pending.</summary>
-    internal bool MayRest => _parked.Count == 0;
+    internal bool MayQuiesce => _pending.Count == 0;
 
     /// <summary>Submits a command. Thread-safe.</summary>
-    internal void Submit(ReplicatedCommand decision) => replica.Post(new DecisionOperation(this, decision));
+    internal void Submit(ReplicatedCommand decision) => replica.Post(new SubmitOperation(this, decision));
 
     /// <summary>Completes the commands that are now committed.</summary>
     internal void Complete()
     {
-        while (_parked.TryPeek(out var parked) && parked.Index <= log.CommitIndex)
+        while (_pending.TryPeek(out var pending) && pending.Index <= log.CommitIndex)
         {
-            Answer(parked.Decision, CommandOutcome.Committed);
-            _parked.Dequeue();
+            Respond(pending.Decision, CommandOutcome.Committed);
+            _pending.Dequeue();
         }
     }
 
     /// <summary>Fails all uncommitted commands.</summary>
     internal void Fail(CommandOutcome outcome)
     {
-        while (_parked.TryDequeue(out var parked)) Answer(parked.Decision, outcome);
+        while (_pending.TryDequeue(out var pending)) Respond(pending.Decision, outcome);
     }
 
     private void Run(ReplicatedCommand decision)
     {
         if (!replica.Node.IsLeader || !replica.Node.HasCommittedOwnTerm)
         {
-            Answer(decision, CommandOutcome.NotLeader);
+            Respond(decision, CommandOutcome.NotLeader);
             return;
         }
 
         if (!replica.Backlog.AcceptsCommands)
         {
-            Answer(decision, CommandOutcome.StorageError);
+            Respond(decision, CommandOutcome.StorageError);
             return;
         }
 
@@ -52,32 +52,32 @@ internal sealed class ReplicatedCommands(RaftReplica replica, ReplicatedLog log)
         var command = decision.Decide(nowMs);
         if (command is not null && replica.Propose(EntryKind.Command, 0, nowMs, command, out _) != ProposeResult.Accepted)
         {
-            Answer(decision, CommandOutcome.NotLeader);
+            Respond(decision, CommandOutcome.NotLeader);
             return;
         }
 
         // Even a read-only result must wait, because the state it read may be uncommitted.
-        if (log.ReplayedIndex <= log.CommitIndex) Answer(decision, CommandOutcome.Committed);
-        else _parked.Enqueue(new ParkedDecision(log.ReplayedIndex, decision));
+        if (log.ReplayedIndex <= log.CommitIndex) Respond(decision, CommandOutcome.Committed);
+        else _pending.Enqueue(new PendingCommand(log.ReplayedIndex, decision));
     }
 
-    private void Answer(ReplicatedCommand decision, CommandOutcome outcome) => replica.Defer(new CommandCompletion(decision, outcome));
+    private void Respond(ReplicatedCommand decision, CommandOutcome outcome) => replica.Defer(new CommandCompletion(decision, outcome));
 
-    private readonly record struct ParkedDecision(LogIndex Index, ReplicatedCommand Decision);
+    private readonly record struct PendingCommand(LogIndex Index, ReplicatedCommand Decision);
 
     private sealed class CommandCompletion(ReplicatedCommand decision, CommandOutcome outcome) : IDeferred
     {
         public void Deliver() => decision.Completed(outcome);
     }
 
-    private sealed class DecisionOperation(ReplicatedCommands decisions, ReplicatedCommand decision) : ReplicaOperation
+    private sealed class SubmitOperation(ReplicatedCommands commands, ReplicatedCommand decision) : ReplicaOperation
     {
-        internal override void Execute(RaftReplica replica) => decisions.Run(decision);
+        internal override void Execute(RaftReplica replica) => commands.Run(decision);
 
         internal override void Abandon(RaftReplica replica) =>
-            decisions.Answer(decision, replica.Health == PartitionHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
+            commands.Respond(decision, replica.Health == ReplicaHealth.Closed ? CommandOutcome.Closed : CommandOutcome.StorageError);
 
         // Only Decide and Propose throw, and both run before the command is completed.
-        internal override void Threw(RaftReplica replica) => Abandon(replica);
+        internal override void OnException(RaftReplica replica) => Abandon(replica);
     }
 }

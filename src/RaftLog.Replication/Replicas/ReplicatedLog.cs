@@ -236,7 +236,7 @@ internal sealed class ReplicatedLog
         var last = Array.FindLastIndex(segments, segment => segment.IsRewritten && segment.BaseOffset < compactedEnd);
         var cutsRewritten = last >= 0 && last + 1 < segments.Length && from < segments[last + 1].FirstIndex;
         if (!cutsRewritten && (replacements.IsEmpty ? OffsetAt(from) : replacements[0].BaseOffset) >= compactedEnd) return;
-        throw new LogCorruptException(new LogCorruption(CorruptionKind.Overtaken, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
+        throw new LogCorruptException(new LogCorruption(CorruptionKind.Diverged, _log.Directory, 0, from, "the leader lacks entries that were compacted here"));
     }
 
     private Offset OffsetAt(LogIndex index)
@@ -247,7 +247,7 @@ internal sealed class ReplicatedLog
 
     /// <summary>True if the entry trims the whole log, and the log is at least as large as the snapshot that would replace it.</summary>
     private bool FreesTheLog(EntryKind kind, ReadOnlySpan<byte> payload, Offset endOffset) =>
-        _state.ForgetsAll(kind, payload, endOffset) && _log.Bytes >= _state.SnapshotBytes;
+        _state.TrimsWholeLog(kind, payload, endOffset) && _log.Bytes >= _state.SnapshotBytes;
 
     private static long? TimestampOf(EntryKind kind, ReadOnlySpan<byte> payload) =>
         kind == EntryKind.Data ? new RecordBatchHeader(payload).MaxTimestamp : null;

@@ -11,12 +11,12 @@ namespace RaftLog.Replication.Replicas;
 /// <summary>The services and state shared by all replicas of a broker.</summary>
 internal sealed class ReplicationServices(ReplicationOptions options)
 {
-    private volatile bool _refusesWrites;
+    private volatile bool _rejectsWrites;
     private volatile bool _isClockUntrusted;
     private volatile bool _isDraining;
     private long _catchUpBytesPerTick = long.MaxValue;
     private int _handovers;
-    private int _moves;
+    private int _reassignments;
     private long _diskHeadroom = long.MaxValue;
 
     internal required StateJournal Journal { get; init; }
@@ -50,7 +50,7 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal SharedBacklog Unwritten { get; } = new(options.UnwrittenBytesTotalMax);
 
     /// <summary>True when the disk was too full for records at the last poll, or has filled up since.</summary>
-    internal bool IsOutOfDiskSpace => RefusesWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
+    internal bool IsOutOfDiskSpace => RejectsWrites || Volatile.Read(ref _diskHeadroom) < 0 || Directory.Reserve.IsInUse;
 
     /// <summary>Sets the free space that records may use until the next poll.</summary>
     internal void SetDiskHeadroom(long bytes) => Volatile.Write(ref _diskHeadroom, bytes - Unwritten.Bytes);
@@ -81,19 +81,19 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     internal required DataDirectory Directory { get; init; }
 
     /// <summary>The memory budget for outgoing snapshots.</summary>
-    internal SnapshotBudget Outgoing { get; } = new(options.OutgoingSnapshotBytesMax);
+    internal SnapshotBudget OutgoingSnapshots { get; } = new(options.OutgoingSnapshotBytesMax);
 
     /// <summary>Tracks broker liveness and quiesced groups.</summary>
-    internal required PeerLivenessMonitor Watch { get; init; }
+    internal required PeerLivenessMonitor Liveness { get; init; }
 
     /// <summary>The replicas that get ticks.</summary>
     internal AwakeReplicas Awake { get; } = new();
 
     /// <summary>True while free disk space is below the minimum, so that produces are rejected before the disk is full.</summary>
-    internal bool RefusesWrites
+    internal bool RejectsWrites
     {
-        get => _refusesWrites;
-        set => _refusesWrites = value;
+        get => _rejectsWrites;
+        set => _rejectsWrites = value;
     }
 
     /// <summary>True once the broker is about to stop. Leaders transfer leadership, and replicas stop campaigning.</summary>
@@ -104,12 +104,12 @@ internal sealed class ReplicationServices(ReplicationOptions options)
     }
 
     /// <summary>One group's share of the learner bandwidth, in bytes per tick; at least 1.</summary>
-    internal long LearnerBytesPerTick => Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _moves)));
+    internal long LearnerBytesPerTick => Math.Max(1, CatchUpBytesPerTick / Math.Max(1, Volatile.Read(ref _reassignments)));
 
     /// <summary>The number of locally led groups that are being reassigned.</summary>
-    internal int Moves => Volatile.Read(ref _moves);
+    internal int Reassignments => Volatile.Read(ref _reassignments);
 
-    internal void CountMove(int change) => Interlocked.Add(ref _moves, change);
+    internal void CountReassignment(int change) => Interlocked.Add(ref _reassignments, change);
 
     /// <summary>Returns false if too many leadership transfers are in progress. After true, the caller must call <see cref="EndHandover"/>.</summary>
     internal bool TryBeginHandover()

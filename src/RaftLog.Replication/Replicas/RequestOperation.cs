@@ -13,5 +13,5 @@ internal sealed class RequestOperation(Func<RaftReplica, ProposeResult> request)
 
     internal override void Abandon(RaftReplica replica) => _completion.TrySetResult(ProposeResult.NotLeader);
 
-    internal override void Threw(RaftReplica replica) => Abandon(replica);
+    internal override void OnException(RaftReplica replica) => Abandon(replica);
 }

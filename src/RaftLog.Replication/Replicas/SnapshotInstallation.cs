@@ -18,7 +18,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
     private SnapshotDescriptor? _installing;
 
     /// <summary>True if no snapshot is being written or installed.</summary>
-    internal bool MayRest => _installing is null && _jobs.Count == 0;
+    internal bool MayQuiesce => _installing is null && _jobs.Count == 0;
 
     internal void Write(ReadOnlySpan<SnapshotChunk> chunks)
     {
@@ -56,7 +56,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
         while (_jobs.TryPeek(out var job) && !services.Io.TryRun(job))
         {
             _jobs.Dequeue();
-            ((IRejectableJob)job).Refused();
+            ((IRejectableJob)job).Rejected();
         }
     }
 
@@ -77,13 +77,13 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
 
         _installing = descriptor;
         log.ResetTo(snapshot);
-        replica.Cleaned.End = Offset.Zero;
-        replica.Origin.Forget();
+        replica.CompactionTracker.End = Offset.Zero;
+        replica.MissedCompaction.Reset();
     }
 
     private interface IRejectableJob
     {
-        void Refused();
+        void Rejected();
     }
 
     private sealed class WriteChunkJob(SnapshotInstallation installation, RaftReplica owner, SnapshotChunk chunk) : ReplicaOperation, IIoJob, IRejectableJob
@@ -105,7 +105,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
             owner.Post(this);
         }
 
-        public void Refused()
+        public void Rejected()
         {
             chunk.Bytes?.Release();
             installation._node.SnapshotInstallFailed(chunk.Snapshot);
@@ -140,7 +140,7 @@ internal sealed class SnapshotInstallation(RaftReplica replica, ReplicationServi
             owner.Post(this);
         }
 
-        public void Refused() => installation._node.SnapshotInstallFailed(descriptor);
+        public void Rejected() => installation._node.SnapshotInstallFailed(descriptor);
 
         internal override void Execute(RaftReplica replica)
         {

@@ -21,7 +21,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     private long _idleTicks;
 
     /// <summary>True if no snapshot is cached or being read.</summary>
-    internal bool MayRest => _outgoingBytes.Length == 0 && !_isReading;
+    internal bool MayQuiesce => _outgoingBytes.Length == 0 && !_isReading;
 
     /// <summary>Reads the snapshot the log starts from, so that the core can send it. It was durable and committed before the log was trimmed to it.</summary>
     internal void Read()
@@ -71,7 +71,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     internal void Drop()
     {
         if (_outgoingBytes.Length == 0) return;
-        services.Outgoing.Return(_outgoingBytes.Length);
+        services.OutgoingSnapshots.Return(_outgoingBytes.Length);
         _outgoingBytes = [];
     }
 
@@ -107,7 +107,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
     {
         // When the log has been trimmed meanwhile, that snapshot was deleted with it.
         if (firstIndex != _log.FirstIndex || _node.Configuration.Voters.Count == 1) return;
-        replica.DamageFound(new LogCorruption(
+        replica.ReportCorruption(new LogCorruption(
             CorruptionKind.BadSnapshot, _log.Directory, 0, firstIndex, "the snapshot the log starts from is missing or unreadable"));
     }
 
@@ -120,7 +120,7 @@ internal sealed class SnapshotShipping(RaftReplica replica, ReplicationServices 
         var bytes = snapshot.Encode(replica.Id);
 
         // If the budget is exhausted, the core requests the snapshot again at the next tick.
-        if (!services.Outgoing.TryTake(bytes.Length)) return;
+        if (!services.OutgoingSnapshots.TryTake(bytes.Length)) return;
         _outgoingBytes = bytes;
         _idleTicks = 0;
         if (_outgoing?.LastIndex == snapshot.LastIndex) return;

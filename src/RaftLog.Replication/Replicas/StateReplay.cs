@@ -22,8 +22,8 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
     internal IReadOnlyList<LogIndex> Skipped => [.. _skipped];
 
     /// <summary>Adds the ranges that the state itself shows as skipped. The on-disk record may be lost, and release 0.1.0 wrote none.</summary>
-    internal void NoteUndecided(IEnumerable<LogCorruption> ranges) =>
-        _skipped.UnionWith(ranges.Where(range => state.HasLeftOutRecords(range.Offset)).Select(static range => range.Index));
+    internal void RecordUndecided(IEnumerable<LogCorruption> ranges) =>
+        _skipped.UnionWith(ranges.Where(range => state.HasSkippedRecords(range.Offset)).Select(static range => range.Index));
 
     /// <summary>Restores the state when the log is opened.</summary>
     /// <param name="snapshot">The newest readable snapshot.</param>
@@ -98,12 +98,12 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
             state.Replay(entry, payload);
         }
 
-        void Skip(LogCorruption damage)
+        void Skip(LogCorruption corruption)
         {
-            beforeEntry?.Invoke(damage.Index);
-            corrupt.Add(damage);
-            _skipped.Add(damage.Index);
-            if (damage.HidesRecords) state.RecordsAreLeftOut(damage.Offset);
+            beforeEntry?.Invoke(corruption.Index);
+            corrupt.Add(corruption);
+            _skipped.Add(corruption.Index);
+            if (corruption.HidesRecords) state.OnRecordsSkipped(corruption.Offset);
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class StateReplay(PartitionLog log, IReplicatedState state)
         }
         catch (LogCorruptException e)
         {
-            corrupt.Add(e.Damage);
+            corrupt.Add(e.Corruption);
             return false;
         }
     }

@@ -19,7 +19,7 @@ internal sealed class TermSource(PartitionLog log, LogEntrySource records) : IEn
     {
         // Read the epochs before checking the term: a leader only appends, so epochs read during its term are valid.
         var epochs = log.Epochs;
-        if (records.LedTerm != term) return false;
+        if (records.LeaderTerm != term) return false;
         AddGaps(epochs, from, last, entries);
         return true;
     }

@@ -34,7 +34,7 @@ internal sealed class WriteBacklog(RaftReplica replica, ReplicationServices serv
     /// <summary>Updates the broker's total of unwritten bytes.</summary>
     internal void RoundEnded()
     {
-        var bytes = replica.Health < PartitionHealth.Failed ? replica.Store.PendingBytes : 0;
+        var bytes = replica.Health < ReplicaHealth.Failed ? replica.Store.PendingBytes : 0;
         if (bytes != _countedBytes) services.Unwritten.Add(bytes - _countedBytes);
         _countedBytes = bytes;
     }

@@ -14,9 +14,9 @@ namespace RaftLog.Server.AdminApi;
 /// Serves <c>/api/v1</c>: authenticates and routes each request, and writes the response or error. It runs ahead of ASP.NET Core routing, which
 /// cannot distinguish the group ids <c>a/b</c> and <c>a%2Fb</c> (ADR 0025).
 /// </summary>
-/// <param name="gate">Authenticates and authorizes requests.</param>
+/// <param name="accessControl">Authenticates and authorizes requests.</param>
 /// <param name="logger">Logs unexpected exceptions.</param>
-internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
+internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger)
 {
     /// <summary>The path of the OpenAPI document.</summary>
     internal const string DocumentPath = "/openapi/v1.json";
@@ -36,11 +36,11 @@ internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
         context.Response.Headers.XContentTypeOptions = "nosniff";
         try
         {
-            await AnswerAsync(context);
+            await DispatchAsync(context);
         }
         catch (ApiException problem)
         {
-            await RefuseAsync(context, problem);
+            await WriteProblemAsync(context, problem);
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)
         {
@@ -50,25 +50,25 @@ internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
         {
             // The request's only catch-all for unexpected exceptions.
             Log.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
-            await RefuseAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a bug in RaftLog. See the broker log for details."));
+            await WriteProblemAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a bug in RaftLog. See the broker log for details."));
         }
     }
 
-    private async Task AnswerAsync(HttpContext context)
+    private async Task DispatchAsync(HttpContext context)
     {
         var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "retry after it has joined its cluster.");
-        var caller = await gate.AdmitAsync(context, services);
-        var (route, names) = Find(context);
-        var request = new ApiRequest(context, route, names, caller, services);
-        request.CheckQuery();
+        var caller = await accessControl.AuthorizeAsync(context, services);
+        var (route, pathValues) = MatchRoute(context);
+        var request = new ApiRequest(context, route, pathValues, caller, services);
+        request.ValidateQuery();
         if (route.IsBulk) await services.Bulk.RunAsync(() => RespondAsync(context, route, request), context.RequestAborted);
         else await RespondAsync(context, route, request);
     }
 
     private static async Task RespondAsync(HttpContext context, ApiRoute route, ApiRequest request)
     {
-        var body = JsonSerializer.SerializeToUtf8Bytes(await route.AnswerAsync(request), route.Answer);
-        if (route.IsTagged)
+        var body = JsonSerializer.SerializeToUtf8Bytes(await route.HandleAsync(request), route.ResponseType);
+        if (route.HasETag)
         {
             context.Response.Headers.CacheControl = "private, no-cache";
             if (HttpResponseWriter.IsUnchanged(context, SHA256.HashData(body))) return;
@@ -77,31 +77,31 @@ internal sealed class ApiEndpoint(ApiAccessControl gate, ILogger logger)
         await HttpResponseWriter.WriteAsync(context, "application/json; charset=utf-8", body);
     }
 
-    private static (ApiRoute Route, List<string> Names) Find(HttpContext context)
+    private static (ApiRoute Route, List<string> Names) MatchRoute(HttpContext context)
     {
         var target = context.Features.Get<IHttpRequestFeature>()?.RawTarget;
         var path = target is ['/', ..] ? target.Split('?', 2)[0] : context.Request.Path.ToUriComponent();
         string[] segments = path.StartsWith(ApiRoutes.Prefix, StringComparison.Ordinal) ? [.. path[ApiRoutes.Prefix.Length..].Split('/').Select(Uri.UnescapeDataString)] : [];
         var method = HttpMethods.IsHead(context.Request.Method) ? HttpMethods.Get : context.Request.Method;
-        List<string> others = [];
+        List<string> allowedMethods = [];
         foreach (var route in ApiRoutes.All)
         {
-            if (!route.Matches(segments, out var names)) continue;
-            if (route.Method == method) return (route, names);
-            others.Add(route.Method);
+            if (!route.Matches(segments, out var pathValues)) continue;
+            if (route.Method == method) return (route, pathValues);
+            allowedMethods.Add(route.Method);
         }
 
-        if (others.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists all routes.");
-        context.Response.Headers.Allow = string.Join(", ", others);
-        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} supports {string.Join(" and ", others)}, not {method}.");
+        if (allowedMethods.Count == 0) throw ApiException.NotFound(ErrorCode.InvalidRequest, $"There is no route {path}. {DocumentPath} lists all routes.");
+        context.Response.Headers.Allow = string.Join(", ", allowedMethods);
+        throw new ApiException(StatusCodes.Status405MethodNotAllowed, ErrorCode.InvalidRequest, $"{path} supports {string.Join(" and ", allowedMethods)}, not {method}.");
     }
 
-    private static Task RefuseAsync(HttpContext context, ApiException problem)
+    private static Task WriteProblemAsync(HttpContext context, ApiException problem)
     {
         context.Response.StatusCode = problem.Status;
         if (problem.Status == StatusCodes.Status401Unauthorized) context.Response.Headers.WWWAuthenticate = AdminAccess.Challenge;
         if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
-        var answer = new ProblemAnswer("about:blank", ReasonPhrases.GetReasonPhrase(problem.Status), problem.Status, problem.Message, problem.Code.ProtocolName());
-        return HttpResponseWriter.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(answer, ApiJson.Default.ProblemAnswer));
+        var response = new ProblemAnswer("about:blank", ReasonPhrases.GetReasonPhrase(problem.Status), problem.Status, problem.Message, problem.Code.ProtocolName());
+        return HttpResponseWriter.WriteAsync(context, "application/problem+json", JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Default.ProblemAnswer));
     }
 }

@@ -19,10 +19,10 @@ internal sealed class ApiException(int status, ErrorCode code, string detail) : 
 
     /// <summary>Creates the exception for an error returned by a Kafka request handler.</summary>
     /// <param name="code">The handler's error code.</param>
-    /// <param name="what">The failed operation, such as "orders/3 cannot be read".</param>
+    /// <param name="operation">The failed operation, such as "orders/3 cannot be read".</param>
     /// <param name="message">The handler's error message, if any.</param>
-    internal static ApiException Of(ErrorCode code, string what, string? message = null) =>
-        new(StatusOf(code), code, $"{what}: {(string.IsNullOrEmpty(message) ? code.DefaultMessage() : message)}");
+    internal static ApiException Of(ErrorCode code, string operation, string? message = null) =>
+        new(StatusOf(code), code, $"{operation}: {(string.IsNullOrEmpty(message) ? code.DefaultMessage() : message)}");
 
     private static int StatusOf(ErrorCode code) => code switch
     {

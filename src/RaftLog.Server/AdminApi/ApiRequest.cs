@@ -12,19 +12,19 @@ namespace RaftLog.Server.AdminApi;
 /// <summary>An admin API request that has passed the access check and been routed.</summary>
 /// <param name="http">The request.</param>
 /// <param name="route">The matched route.</param>
-/// <param name="names">The values of the path parameters.</param>
+/// <param name="pathValues">The values of the path parameters.</param>
 /// <param name="caller">The caller.</param>
 /// <param name="services">The services used to handle the request.</param>
-internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> names, Caller caller, ApiServices services)
+internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList<string> pathValues, Caller caller, ApiServices services)
 {
     /// <summary>The topic, group or broker in the path.</summary>
-    internal string Name => names[0];
+    internal string Name => pathValues[0];
 
     /// <summary>The partition number that follows the topic in the path.</summary>
     /// <exception cref="ApiException">The path segment is not a non-negative integer.</exception>
-    internal int Partition => int.TryParse(names[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
+    internal int Partition => int.TryParse(pathValues[1], NumberStyles.None, CultureInfo.InvariantCulture, out var partition)
         ? partition
-        : throw ApiException.Invalid($"The partition is '{names[1]}'. It must be a non-negative integer.");
+        : throw ApiException.Invalid($"The partition is '{pathValues[1]}'. It must be a non-negative integer.");
 
     /// <summary>The host name or address from the Host header.</summary>
     internal string Host => http.Request.Host.Host.Trim('[', ']');
@@ -41,14 +41,14 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
 
     /// <summary>Validates the query. Unknown parameters are rejected, since a misspelled filter would otherwise be silently ignored.</summary>
     /// <exception cref="ApiException">A parameter is unknown, repeated or out of bounds.</exception>
-    internal void CheckQuery()
+    internal void ValidateQuery()
     {
         foreach (var (key, values) in http.Request.Query)
         {
             var parameter = route.Parameters.FirstOrDefault(known => known.Name == key) ?? throw ApiException.Invalid(
                 $"Unknown parameter '{key}'. This route accepts {(route.Parameters.Count == 0 ? "no parameters" : string.Join(", ", route.Parameters.Select(static known => known.Name)))}.");
             if (values.Count > 1) throw ApiException.Invalid($"The parameter {key} is given {values.Count} times. Specify it only once.");
-            if (values[0] is { Length: > 0 } value) parameter.Check(value);
+            if (values[0] is { Length: > 0 } value) parameter.Validate(value);
         }
     }
 
@@ -59,7 +59,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
 
     internal bool Flag(ApiParameter parameter) => Text(parameter) == "true";
 
-    internal TEnum? Word<TEnum>(ApiParameter parameter)
+    internal TEnum? EnumValue<TEnum>(ApiParameter parameter)
         where TEnum : struct, Enum => Text(parameter) is { } text ? Enum.Parse<TEnum>(text, ignoreCase: true) : null;
 
     /// <summary>Finds a topic. Authorization is checked first, so unauthorized callers cannot learn whether the topic exists.</summary>
@@ -79,7 +79,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
     internal void Created(string path) => (http.Response.StatusCode, http.Response.Headers.Location) = (StatusCodes.Status201Created, ApiRoutes.Prefix + path);
 
     /// <exception cref="ApiException">The body is not JSON of the expected type.</exception>
-    internal async Task<TBody> ReadBodyAsync<TBody>(JsonTypeInfo<TBody> shape)
+    internal async Task<TBody> ReadBodyAsync<TBody>(JsonTypeInfo<TBody> typeInfo)
     {
         // This prevents CSRF: a cross-site request with this content type needs a CORS preflight, which is never granted.
         if (!http.Request.HasJsonContentType())
@@ -90,11 +90,11 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
             using var buffer = new MemoryStream();
             await http.Request.Body.CopyToAsync(buffer, Aborted);
             await Task.Yield(); // the read may have completed on a socket thread
-            return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), shape, Services.Bulk.BodyValuesMax);
+            return Parse(buffer.GetBuffer().AsSpan(0, (int)buffer.Length), typeInfo, Services.Bulk.BodyValuesMax);
         }
         catch (JsonException e)
         {
-            var fields = shape.Properties.Select(static field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
+            var fields = typeInfo.Properties.Select(static field => field.IsRequired ? $"{field.Name} (required)" : field.Name);
             throw ApiException.Invalid(
                 $"The body is invalid at {e.Path ?? "$"}, line {(e.LineNumber ?? 0) + 1}. Expected a UTF-8 JSON object with {string.Join(", ", fields)}; see {ApiEndpoint.DocumentPath} for the types.");
         }
@@ -104,7 +104,7 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
         }
     }
 
-    private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> shape, int valuesMax)
+    private static TBody Parse<TBody>(ReadOnlySpan<byte> json, JsonTypeInfo<TBody> typeInfo, int valuesMax)
     {
         if (json.StartsWith(Encoding.UTF8.Preamble)) json = json[Encoding.UTF8.Preamble.Length..];
 
@@ -117,6 +117,6 @@ internal sealed class ApiRequest(HttpContext http, ApiRoute route, IReadOnlyList
                 throw new ApiException(StatusCodes.Status413PayloadTooLarge, ErrorCode.InvalidRequest, $"The body has more than {valuesMax} JSON values. Split it into smaller requests.");
         }
 
-        return JsonSerializer.Deserialize(json, shape) ?? throw new JsonException();
+        return JsonSerializer.Deserialize(json, typeInfo) ?? throw new JsonException();
     }
 }

@@ -7,9 +7,9 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Path">The path relative to <c>/api/v1/</c>. Segments may be parameters: <c>topics/{topic}</c>.</param>
 /// <param name="Operation">The OpenAPI operation id.</param>
 /// <param name="Summary">The OpenAPI summary.</param>
-/// <param name="Answer">The JSON type of the response.</param>
-/// <param name="AnswerAsync">The request handler.</param>
-internal sealed record ApiRoute(string Path, string Operation, string Summary, JsonTypeInfo Answer, Func<ApiRequest, Task<object>> AnswerAsync)
+/// <param name="ResponseType">The JSON type of the response.</param>
+/// <param name="HandleAsync">The request handler.</param>
+internal sealed record ApiRoute(string Path, string Operation, string Summary, JsonTypeInfo ResponseType, Func<ApiRequest, Task<object>> HandleAsync)
 {
     /// <summary>The JSON type of the request body, or null for a GET route.</summary>
     internal JsonTypeInfo? Body { get; private init; }
@@ -20,31 +20,31 @@ internal sealed record ApiRoute(string Path, string Operation, string Summary, J
     internal bool Creates { get; init; }
 
     /// <summary>True if the response has an ETag.</summary>
-    internal bool IsTagged { get; init; }
+    internal bool HasETag { get; init; }
 
     /// <summary>True when <see cref="BulkLimits"/> apply.</summary>
     internal bool IsBulk { get; init; }
 
     internal string Method => Body is null ? HttpMethods.Get : HttpMethods.Post;
 
-    internal static ApiRoute Get<TAnswer>(
-        string path, string operation, string summary, JsonTypeInfo<TAnswer> shape, Func<ApiRequest, Task<TAnswer>> answer, params ApiParameter[] parameters)
-        where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request)) { Parameters = parameters };
+    internal static ApiRoute Get<TResponse>(
+        string path, string operation, string summary, JsonTypeInfo<TResponse> responseType, Func<ApiRequest, Task<TResponse>> handler, params ApiParameter[] parameters)
+        where TResponse : class => new(path, operation, summary, responseType, async request => await handler(request)) { Parameters = parameters };
 
-    internal static ApiRoute Post<TBody, TAnswer>(
-        string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TAnswer> shape, Func<ApiRequest, TBody, Task<TAnswer>> answer)
-        where TAnswer : class => new(path, operation, summary, shape, async request => await answer(request, await request.ReadBodyAsync(body))) { Body = body, IsBulk = true };
+    internal static ApiRoute Post<TBody, TResponse>(
+        string path, string operation, string summary, JsonTypeInfo<TBody> body, JsonTypeInfo<TResponse> responseType, Func<ApiRequest, TBody, Task<TResponse>> handler)
+        where TResponse : class => new(path, operation, summary, responseType, async request => await handler(request, await request.ReadBodyAsync(body))) { Body = body, IsBulk = true };
 
     /// <summary>Matches a path against this route and extracts the path parameters.</summary>
-    internal bool Matches(IReadOnlyList<string> segments, out List<string> names)
+    internal bool Matches(IReadOnlyList<string> segments, out List<string> pathValues)
     {
-        names = [];
-        var own = Path.Split('/');
-        if (own.Length != segments.Count) return false;
-        for (var i = 0; i < own.Length; i++)
+        pathValues = [];
+        var template = Path.Split('/');
+        if (template.Length != segments.Count) return false;
+        for (var i = 0; i < template.Length; i++)
         {
-            if (own[i][0] == '{') names.Add(segments[i]);
-            else if (own[i] != segments[i]) return false;
+            if (template[i][0] == '{') pathValues.Add(segments[i]);
+            else if (template[i] != segments[i]) return false;
         }
 
         return true;

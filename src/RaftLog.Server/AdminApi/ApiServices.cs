@@ -10,9 +10,9 @@ namespace RaftLog.Server.AdminApi;
 /// <param name="Calls">Sends Kafka requests to brokers on behalf of the caller.</param>
 /// <param name="Reports">Collects data from all brokers that the Kafka protocol does not expose.</param>
 /// <param name="Corruption">Lists and discards corrupt ranges on a leader.</param>
-/// <param name="Ends">Looks up partition end offsets.</param>
+/// <param name="HighWatermarks">Looks up partition end offsets.</param>
 /// <param name="Bulk">Bounds large requests.</param>
-internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, HighWatermarkFetcher Ends, BulkLimits Bulk)
+internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, HighWatermarkFetcher HighWatermarks, BulkLimits Bulk)
 {
     /// <summary>The current metadata image. Read it once per request.</summary>
     internal MetadataImage Image => Handlers.Cluster.Image;

@@ -8,7 +8,7 @@ namespace RaftLog.Server.AdminApi;
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle to dispose.")]
 internal sealed class BulkLimits(int bytesMax, int concurrency)
 {
-    private readonly SemaphoreSlim _turns = new(concurrency);
+    private readonly SemaphoreSlim _semaphore = new(concurrency);
 
     internal int ScanBytesMax => bytesMax;
 
@@ -19,14 +19,14 @@ internal sealed class BulkLimits(int bytesMax, int concurrency)
 
     internal async Task RunAsync(Func<Task> request, CancellationToken cancellationToken)
     {
-        await _turns.WaitAsync(cancellationToken);
+        await _semaphore.WaitAsync(cancellationToken);
         try
         {
             await request();
         }
         finally
         {
-            _turns.Release();
+            _semaphore.Release();
         }
     }
 }

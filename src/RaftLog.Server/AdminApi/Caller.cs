@@ -15,37 +15,37 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
     /// <summary>The admin API's <c>client.id</c> in quotas and the audit log.</summary>
     internal const string ClientId = "raftlog-admin-api";
 
-    private RequestContext? _listing;
+    private RequestContext? _filterContext;
 
     internal ClientIdentity Client => client;
 
     /// <summary>
     /// Log lines reveal users, addresses and resource names. Reading them requires Alter on the cluster, which already allows granting any ACL.
     /// </summary>
-    internal bool MayReadLog() => May(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
+    internal bool CanReadLog() => IsAuthorized(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
 
     /// <summary>Checks access to a resource that is silently omitted from the response if denied.</summary>
-    internal bool May(AclOperation operation, AclResource resource, string name) =>
-        services.Authorizer.Allows(_listing ??= As(ApiKey.Metadata), operation, resource, name, OnDenial.LeaveOut);
+    internal bool IsAuthorized(AclOperation operation, AclResource resource, string name) =>
+        services.Authorizer.Allows(_filterContext ??= ContextFor(ApiKey.Metadata), operation, resource, name, OnDenial.Omit);
 
-    internal bool Sees(string topic) => May(AclOperation.Describe, AclResource.Topic, topic);
+    internal bool CanDescribeTopic(string topic) => IsAuthorized(AclOperation.Describe, AclResource.Topic, topic);
 
     /// <summary>Requires access to an explicitly requested resource. A denial is audited under <paramref name="api"/>.</summary>
     /// <exception cref="ApiException">The caller is not authorized.</exception>
     internal void Require(ApiKey api, AclOperation operation, AclResource resource, string name)
     {
-        if (services.Authorizer.Allows(As(api), operation, resource, name)) return;
-        var (code, what) = resource switch
+        if (services.Authorizer.Allows(ContextFor(api), operation, resource, name)) return;
+        var (code, resourceLabel) = resource switch
         {
             AclResource.Topic => (ErrorCode.TopicAuthorizationFailed, $"topic '{name}'"),
             AclResource.Group => (ErrorCode.GroupAuthorizationFailed, $"group '{name}'"),
             _ => (ErrorCode.ClusterAuthorizationFailed, "the cluster"),
         };
-        throw new ApiException(StatusCodes.Status403Forbidden, code, $"Authorization failed: {client.Principal} lacks the permission {operation} on {what}.");
+        throw new ApiException(StatusCodes.Status403Forbidden, code, $"Authorization failed: {client.Principal} lacks the permission {operation} on {resourceLabel}.");
     }
 
     /// <summary>Records a change or a failed attempt in the audit log.</summary>
-    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => services.Audit?.Changed(As(api), resource, change, outcome);
+    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => services.Audit?.Changed(ContextFor(api), resource, change, outcome);
 
-    private RequestContext As(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
+    private RequestContext ContextFor(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
 }

@@ -17,7 +17,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
     internal const string ByName = "name";
 
     internal static readonly ApiParameter Search = new("search", "Only items whose name contains this text (case-insensitive).");
-    internal static readonly ApiParameter Size = ApiParameter.Integer("limit", "The maximum number of items per page.", 1, 1000, byDefault: 50);
+    internal static readonly ApiParameter Size = ApiParameter.Integer("limit", "The maximum number of items per page.", 1, 1000, defaultValue: 50);
     internal static readonly ApiParameter Token = new("pageToken", "The nextPageToken of the previous page. Keep the other parameters unchanged.");
 
     /// <summary>The sort key without its direction.</summary>
@@ -25,11 +25,11 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
 
     internal static ApiParameter SortBy(params string[] keys) => new("sort", "The sort key. Prefix it with - for descending order.")
     {
-        Words = [.. keys.Prepend(ByName).SelectMany(static key => new[] { key, $"-{key}" })],
+        AllowedValues = [.. keys.Prepend(ByName).SelectMany(static key => new[] { key, $"-{key}" })],
         Default = ByName,
     };
 
-    internal static bool Finds(string? search, string name) => search is null || name.Contains(search, StringComparison.OrdinalIgnoreCase);
+    internal static bool MatchesSearch(string? search, string name) => search is null || name.Contains(search, StringComparison.OrdinalIgnoreCase);
 
     /// <exception cref="ApiException">The page token is invalid for this list.</exception>
     internal static Paging Of(ApiRequest request, string sort)
@@ -38,7 +38,7 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
         if (ReadToken(request, sort) is not { } token) return new Paging(sort, limit, null);
         return token.Split(' ', 2) is [var rank, var name] && long.TryParse(rank, CultureInfo.InvariantCulture, out var number)
             ? new Paging(sort, limit, new SortPosition(number, name))
-            : throw ForeignToken();
+            : throw InvalidToken();
     }
 
     /// <summary>Creates a token that is valid only for this sort <paramref name="order"/>.</summary>
@@ -49,40 +49,40 @@ internal sealed record Paging(string Sort, int Limit, Paging.SortPosition? After
     internal static string? ReadToken(ApiRequest request, string order)
     {
         if (request.Text(Token) is not { } token) return null;
-        return Base64Url.IsValid(token) && Encoding.UTF8.GetString(Base64Url.DecodeFromChars(token)).Split(' ', 2) is [var own, var content] && own == order
+        return Base64Url.IsValid(token) && Encoding.UTF8.GetString(Base64Url.DecodeFromChars(token)).Split(' ', 2) is [var tokenOrder, var content] && tokenOrder == order
             ? content
-            : throw ForeignToken();
+            : throw InvalidToken();
     }
 
-    internal static ApiException ForeignToken() => ApiException.Invalid("The pageToken is invalid for this list and sort order. Omit it to start at the first page.");
+    internal static ApiException InvalidToken() => ApiException.Invalid("The pageToken is invalid for this list and sort order. Omit it to start at the first page.");
 
     /// <summary>
     /// Returns the page's items in order, plus the next item if there is one. Only these are kept in memory, so the input may be a long lazy
     /// sequence.
     /// </summary>
-    internal List<T> Cut<T>(IEnumerable<T> items, Func<T, SortPosition> placeOf)
+    internal List<T> SelectPageItems<T>(IEnumerable<T> items, Func<T, SortPosition> positionOf)
     {
         var lastFirst = new PriorityQueue<T, SortPosition>(Comparer<SortPosition>.Create((a, b) => Compare(b, a)));
         foreach (var item in items)
         {
-            var place = placeOf(item);
-            if (After is not null && Compare(place, After) <= 0) continue;
-            if (lastFirst.Count <= Limit) lastFirst.Enqueue(item, place);
-            else lastFirst.EnqueueDequeue(item, place);
+            var position = positionOf(item);
+            if (After is not null && Compare(position, After) <= 0) continue;
+            if (lastFirst.Count <= Limit) lastFirst.Enqueue(item, position);
+            else lastFirst.EnqueueDequeue(item, position);
         }
 
-        List<T> cut = new(lastFirst.Count);
-        while (lastFirst.Count > 0) cut.Add(lastFirst.Dequeue());
-        cut.Reverse();
-        return cut;
+        List<T> selected = new(lastFirst.Count);
+        while (lastFirst.Count > 0) selected.Add(lastFirst.Dequeue());
+        selected.Reverse();
+        return selected;
     }
 
-    internal Page<T> PageOf<T>(IEnumerable<T> items, Func<T, SortPosition> placeOf, int total, IReadOnlyList<Gap> missing)
+    internal Page<T> PageOf<T>(IEnumerable<T> items, Func<T, SortPosition> positionOf, int total, IReadOnlyList<Gap> missing)
     {
-        var cut = Cut(items, placeOf);
-        if (cut.Count <= Limit) return new Page<T>(cut, total, null, missing);
-        var last = placeOf(cut[Limit - 1]);
-        return new Page<T>(cut[..Limit], total, WriteToken(Sort, string.Create(CultureInfo.InvariantCulture, $"{last.Rank} {last.Name}")), missing);
+        var selected = SelectPageItems(items, positionOf);
+        if (selected.Count <= Limit) return new Page<T>(selected, total, null, missing);
+        var last = positionOf(selected[Limit - 1]);
+        return new Page<T>(selected[..Limit], total, WriteToken(Sort, string.Create(CultureInfo.InvariantCulture, $"{last.Rank} {last.Name}")), missing);
     }
 
     private int Compare(SortPosition a, SortPosition b)

@@ -26,39 +26,39 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     /// cancelled.
     /// </summary>
     internal async Task<IReadOnlyDictionary<TopicPartition, long>> FindAsync(
-        IReadOnlyCollection<TopicPartition> asked, CancellationToken cancellationToken)
+        IReadOnlyCollection<TopicPartition> requested, CancellationToken cancellationToken)
     {
         var image = cluster.Image;
         var ends = new Dictionary<TopicPartition, long>();
-        var elsewhere = new Dictionary<NodeId, List<(TopicPartition Name, RaftGroupId Group)>>();
-        foreach (var name in asked)
+        var byRemoteLeader = new Dictionary<NodeId, List<(TopicPartition Name, RaftGroupId Group)>>();
+        foreach (var name in requested)
         {
             if (!image.TryGetTopic(name.Topic, out var topic) || (uint)name.Partition >= (uint)topic.Partitions.Length) continue;
             var group = topic.GroupOf(name.Partition);
-            if (EndHere(group) is var end and >= 0) ends[name] = end;
-            else if (LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader && leader != cluster.SelfId) Ask(leader, name, group);
+            if (LocalHighWatermark(group) is var end and >= 0) ends[name] = end;
+            else if (LeaderOf(topic.Partitions[name.Partition], group) is { IsNone: false } leader && leader != cluster.SelfId) AddToRequest(leader, name, group);
         }
 
-        var answers = await Task.WhenAll(elsewhere.Select(ofLeader => CallAsync(ofLeader.Key, ofLeader.Value, cancellationToken)));
-        foreach (var (name, end) in answers.SelectMany(static rows => rows)) ends[name] = end;
+        var responses = await Task.WhenAll(byRemoteLeader.Select(ofLeader => CallAsync(ofLeader.Key, ofLeader.Value, cancellationToken)));
+        foreach (var (name, end) in responses.SelectMany(static rows => rows)) ends[name] = end;
         return ends;
 
-        void Ask(NodeId leader, TopicPartition name, RaftGroupId group)
+        void AddToRequest(NodeId leader, TopicPartition name, RaftGroupId group)
         {
-            if (!elsewhere.TryGetValue(leader, out var rows)) elsewhere.Add(leader, rows = []);
+            if (!byRemoteLeader.TryGetValue(leader, out var rows)) byRemoteLeader.Add(leader, rows = []);
             rows.Add((name, group));
         }
     }
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
-    internal ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var reader = new KafkaReader(request);
         var count = reader.Remaining >= sizeof(int) ? reader.ReadInt32() : -1;
         if (count < 0 || reader.Remaining != (long)count * RowBytes) throw new InvalidDataException("Malformed high watermark request.");
         var output = new ArrayBufferWriter<byte>(Math.Max(1, count * sizeof(long)));
         var writer = new KafkaWriter(output);
-        for (var i = 0; i < count; i++) writer.WriteInt64(EndHere(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
+        for (var i = 0; i < count; i++) writer.WriteInt64(LocalHighWatermark(new RaftGroupId(reader.ReadUuid(), reader.ReadInt32())));
         writer.Complete();
         return ValueTask.FromResult(output.WrittenMemory);
     }
@@ -78,7 +78,7 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
         return output.WrittenMemory;
     }
 
-    private long EndHere(RaftGroupId group) =>
+    private long LocalHighWatermark(RaftGroupId group) =>
         partitions.TryGet(group, out var partition) && partition.Status is { CanServe: true } status ? status.HighWatermark.Value : -1;
 
     /// <summary>Returns the leader according to the metadata or the local replica, whichever has the newer epoch.</summary>
@@ -92,8 +92,8 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
     {
         try
         {
-            var answer = await peers.CallAsync(leader, (byte)PeerCallKind.ReadPartitionEnds, Write(rows), cancellationToken);
-            return answer.Length == rows.Count * sizeof(long) ? Read(answer, rows) : [];
+            var response = await peers.CallAsync(leader, (byte)PeerCallKind.ReadPartitionEnds, Write(rows), cancellationToken);
+            return response.Length == rows.Count * sizeof(long) ? Read(response, rows) : [];
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException)
         {
@@ -102,9 +102,9 @@ internal sealed class HighWatermarkFetcher(IClusterMetadata cluster, IPartitionL
         }
     }
 
-    private static List<(TopicPartition Name, long End)> Read(ReadOnlyMemory<byte> answer, List<(TopicPartition Name, RaftGroupId Group)> rows)
+    private static List<(TopicPartition Name, long End)> Read(ReadOnlyMemory<byte> response, List<(TopicPartition Name, RaftGroupId Group)> rows)
     {
-        var reader = new KafkaReader(answer);
+        var reader = new KafkaReader(response);
         var ends = new List<(TopicPartition Name, long End)>(rows.Count);
         foreach (var (name, _) in rows)
         {

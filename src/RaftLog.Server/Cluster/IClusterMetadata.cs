@@ -57,8 +57,8 @@ internal interface IClusterMetadata
     /// </summary>
     /// <param name="before">The metadata before the change.</param>
     /// <param name="topics">The changed topics.</param>
-    /// <param name="patience">The timeout.</param>
-    Task LedAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan patience);
+    /// <param name="timeout">The timeout.</param>
+    Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout);
 
     /// <summary>
     /// Creates a coordinator's internal topic through the controller; succeeds if it already exists. While too few brokers are registered, the error
@@ -71,11 +71,11 @@ internal interface IClusterMetadata
     /// same name share one creation.
     /// </summary>
     /// <param name="names">The topics.</param>
-    /// <param name="askedBy">The requester, for logging (<see cref="TopicChangeLogger"/>).</param>
+    /// <param name="requestedBy">The requester, for logging (<see cref="TopicChangeLogger"/>).</param>
     /// <param name="created">Optional callback for each topic that this request creates. Invoked even after the wait is cancelled.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string askedBy, Action<string>? created, CancellationToken cancellationToken);
+        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken);
 
     /// <summary>Returns a unique producer id (KP-38), or -1 and an error if the controller cannot allocate one.</summary>
     ValueTask<(long ProducerId, ErrorCode Error)> NextProducerIdAsync(CancellationToken cancellationToken);

@@ -20,7 +20,7 @@ internal interface IPartitionLookup
     /// </summary>
     /// <param name="id">The partition.</param>
     /// <param name="batch">The batch's header, as received.</param>
-    void NoteRefusal(RaftGroupId id, in RecordBatchHeader batch);
+    void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch);
 
     /// <summary>All local partitions, in no particular order.</summary>
     IEnumerable<Partition> All { get; }

@@ -27,10 +27,10 @@ internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
     /// Completes when every current peer has responded or has failed its first connection attempt. By then, any reachable peer that remembers a newer
     /// generation of this broker's data directory has reported it.
     /// </summary>
-    Task HeardAsync() => Task.CompletedTask;
+    Task WaitForFirstContactAsync() => Task.CompletedTask;
 
     /// <summary>Sets the cluster id once it is known. Until then the network carries only RPCs.</summary>
-    void EnterCluster(string clusterId);
+    void BindToCluster(string clusterId);
 
     /// <summary>Serves an inbound peer connection until it closes.</summary>
     Task OnConnectedAsync(ConnectionContext connection);

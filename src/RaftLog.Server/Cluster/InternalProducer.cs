@@ -28,9 +28,9 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
         try
         {
             // Prefer the local replica's status: it is more current than the metadata, and a standalone broker reports no leaders to its controller.
-            var leadsHere = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
-            var status = leadsHere
-                ? await AppendHereAsync(group, records, cancellationToken)
+            var isLocalLeader = partitions.TryGet(group, out var replica) && replica.Status.IsLeader;
+            var status = isLocalLeader
+                ? await AppendLocallyAsync(group, records, cancellationToken)
                 : await CallAsync(partition.Leader, group, records, cancellationToken);
             return status == ProduceStatus.Ok ? null : $"partition {partition.Index} returned {status}";
         }
@@ -42,25 +42,25 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
     /// <exception cref="InvalidDataException">The request is malformed.</exception>
-    internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var (group, records) = Read(request);
-        return new[] { (byte)await AppendHereAsync(group, records, cancellationToken) };
+        return new[] { (byte)await AppendLocallyAsync(group, records, cancellationToken) };
     }
 
     private async Task<ProduceStatus> CallAsync(NodeId leader, RaftGroupId group, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
     {
         if (leader.IsNone) return ProduceStatus.NotLeader;
-        var answer = await peers.CallAsync(leader, (byte)PeerCallKind.AppendOwnRecords, Write(group, records), cancellationToken);
-        return answer.Length == 1 ? (ProduceStatus)answer.Span[0] : ProduceStatus.StorageError;
+        var response = await peers.CallAsync(leader, (byte)PeerCallKind.AppendOwnRecords, Write(group, records), cancellationToken);
+        return response.Length == 1 ? (ProduceStatus)response.Span[0] : ProduceStatus.StorageError;
     }
 
-    private async Task<ProduceStatus> AppendHereAsync(RaftGroupId group, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
+    private async Task<ProduceStatus> AppendLocallyAsync(RaftGroupId group, IReadOnlyList<InternalRecord> records, CancellationToken cancellationToken)
     {
         if (!partitions.TryGet(group, out var partition)) return ProduceStatus.NotLeader;
         var builder = new RecordBatchBuilder();
         foreach (var (timestampMs, value) in records) builder.Append(timestampMs, null, value);
-        var appended = new Appended();
+        var appended = new AppendObserver();
         var batch = new ProducedBatch
         {
             Payload = builder.ToPayload(payloads),
@@ -107,7 +107,7 @@ internal sealed class InternalProducer(IClusterMetadata cluster, IPartitionLooku
         }
     }
 
-    private sealed class Appended : IProduceObserver
+    private sealed class AppendObserver : IProduceObserver
     {
         private readonly TaskCompletionSource<ProduceStatus> _status = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

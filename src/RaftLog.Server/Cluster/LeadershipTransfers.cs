@@ -21,7 +21,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     private const int RowBytes = 28;
 
     /// <summary>Covers the election timeout after which Raft aborts a transfer, plus time for the new leader to announce itself.</summary>
-    private static readonly TimeSpan HandoverMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(5);
 
     private readonly NodeId _self;
     private readonly IPartitionLookup _partitions;
@@ -42,7 +42,7 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         var byLeader = transfers.GroupBy(static transfer => transfer.From).Select(async ofLeader =>
         {
             var rows = ofLeader.ToList();
-            var errors = ofLeader.Key == _self ? await TransferHereAsync(rows, cancellationToken) : await CallAsync(ofLeader.Key, rows, cancellationToken);
+            var errors = ofLeader.Key == _self ? await TransferLocallyAsync(rows, cancellationToken) : await CallAsync(ofLeader.Key, rows, cancellationToken);
             return rows.Zip(errors, static (row, error) => (row.Group, Error: error));
         });
         var outcomes = await Task.WhenAll(byLeader);
@@ -50,9 +50,9 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     }
 
     /// <summary>Handles a <see cref="PeerCall"/> to transfer partitions that this broker leads.</summary>
-    internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        var errors = await TransferHereAsync(Read(request), cancellationToken);
+        var errors = await TransferLocallyAsync(Read(request), cancellationToken);
         var output = new ArrayBufferWriter<byte>(errors.Length * sizeof(short));
         var writer = new KafkaWriter(output);
         foreach (var error in errors) writer.WriteInt16((short)error);
@@ -96,9 +96,9 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     {
         try
         {
-            var answer = await _peers.CallAsync(leader, (byte)PeerCallKind.TransferLeadership, Write(rows), cancellationToken);
-            return answer.Length == rows.Count * sizeof(short)
-                ? ReadErrors(answer, rows.Count)
+            var response = await _peers.CallAsync(leader, (byte)PeerCallKind.TransferLeadership, Write(rows), cancellationToken);
+            return response.Length == rows.Count * sizeof(short)
+                ? ReadErrors(response, rows.Count)
                 : Fail(ErrorCode.UnknownServerError);
         }
         catch (PeerCallException)
@@ -110,26 +110,26 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
         ErrorCode[] Fail(ErrorCode error) => [.. Enumerable.Repeat(error, rows.Count)];
     }
 
-    private static ErrorCode[] ReadErrors(ReadOnlyMemory<byte> answer, int count)
+    private static ErrorCode[] ReadErrors(ReadOnlyMemory<byte> response, int count)
     {
-        var reader = new KafkaReader(answer);
+        var reader = new KafkaReader(response);
         var errors = new ErrorCode[count];
         for (var i = 0; i < count; i++) errors[i] = (ErrorCode)reader.ReadInt16();
         return errors;
     }
 
-    private Task<ErrorCode[]> TransferHereAsync(List<LeadershipTransfer> rows, CancellationToken cancellationToken) =>
-        Task.WhenAll(rows.Select(row => TransferHereAsync(row, cancellationToken)));
+    private Task<ErrorCode[]> TransferLocallyAsync(List<LeadershipTransfer> rows, CancellationToken cancellationToken) =>
+        Task.WhenAll(rows.Select(row => TransferLocallyAsync(row, cancellationToken)));
 
-    private async Task<ErrorCode> TransferHereAsync(LeadershipTransfer transfer, CancellationToken cancellationToken)
+    private async Task<ErrorCode> TransferLocallyAsync(LeadershipTransfer transfer, CancellationToken cancellationToken)
     {
         if (!_partitions.TryGet(transfer.Group, out var partition)) return ErrorCode.NotLeaderOrFollower;
-        using var handover = new Handover(partition, transfer);
+        using var watcher = new TransferWatcher(partition, transfer);
         if (await partition.TransferLeadershipAsync(transfer.To) != ProposeResult.Accepted)
             return partition.Status.IsLeader ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.NotLeaderOrFollower;
         try
         {
-            return await handover.Outcome.WaitAsync(HandoverMax, _time, cancellationToken);
+            return await watcher.Outcome.WaitAsync(TransferTimeout, _time, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -138,25 +138,25 @@ internal sealed class LeadershipTransfers : ILeadershipTransfers
     }
 
     /// <summary>Watches a partition until a later term has a leader.</summary>
-    private sealed class Handover : IPartitionWatcher, IDisposable
+    private sealed class TransferWatcher : IPartitionWatcher, IDisposable
     {
         private readonly TaskCompletionSource<ErrorCode> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
         private readonly Partition _partition;
         private readonly LeadershipTransfer _transfer;
 
-        internal Handover(Partition partition, LeadershipTransfer transfer)
+        internal TransferWatcher(Partition partition, LeadershipTransfer transfer)
         {
             (_partition, _transfer) = (partition, transfer);
             partition.Watch(this);
-            PartitionMoved(partition, isOnlyOne: false);
+            PartitionChanged(partition, isOnlyWatcher: false);
         }
 
         internal Task<ErrorCode> Outcome => _outcome.Task;
 
-        public void PartitionMoved(Partition partition, bool isOnlyOne)
+        public void PartitionChanged(Partition partition, bool isOnlyWatcher)
         {
             var status = partition.Status;
-            if (status.Health >= PartitionHealth.Failed) _outcome.TrySetResult(ErrorCode.NotLeaderOrFollower);
+            if (status.Health >= ReplicaHealth.Failed) _outcome.TrySetResult(ErrorCode.NotLeaderOrFollower);
             else if (status.LeaderEpoch > _transfer.Epoch && !status.Leader.IsNone)
                 _outcome.TrySetResult(status.Leader == _transfer.To ? ErrorCode.None : ErrorCode.PreferredLeaderNotAvailable);
         }

@@ -18,7 +18,7 @@ internal delegate ValueTask<ReadOnlyMemory<byte>> PeerCall(PeerIdentity from, Re
 internal sealed class PeerCallDispatcher : IPeerCallHandler
 {
     /// <summary>The prefix of the error message for an unknown kind. It is the same in every release.</summary>
-    internal const string Unanswered = "This broker does not answer calls of kind";
+    internal const string UnsupportedKindMessage = "This broker does not answer calls of kind";
 
     private readonly Entry?[] _entries = new Entry?[256];
 
@@ -41,7 +41,7 @@ internal sealed class PeerCallDispatcher : IPeerCallHandler
         PeerIdentity from, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         if (Volatile.Read(ref _entries[kind]) is not { } entry)
-            throw new PeerCallException($"{Unanswered} {kind} ({(PeerCallKind)kind}).");
+            throw new PeerCallException($"{UnsupportedKindMessage} {kind} ({(PeerCallKind)kind}).");
         var call = entry.NeedsController ? ControllerEnvelope(entry.Call) : entry.Call;
         return call(from, request, cancellationToken);
     }

@@ -62,7 +62,7 @@ internal enum PeerCallKind : byte
     ReadPartitionEnds = 34,
 
     /// <summary>
-    /// Describes the receiver's replicas of the given partitions. Requires <see cref="Coordination.Configs.ClusterFeatures.SurvivorsLevel"/>.
+    /// Describes the receiver's replicas of the given partitions. Requires <see cref="Coordination.Configs.ClusterFeatures.UncleanElectionLevel"/>.
     /// </summary>
     DescribeReplicas = 35,
 

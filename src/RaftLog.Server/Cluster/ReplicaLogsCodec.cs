@@ -38,13 +38,13 @@ internal static class ReplicaLogsCodec
         return groups;
     }
 
-    internal static ReadOnlyMemory<byte> EncodeAnswer(IReadOnlyCollection<ReplicaLog> logs) => Write(logs, RowBytesMin + (4 * MemberBytes), static (ref writer, log) =>
+    internal static ReadOnlyMemory<byte> EncodeResponse(IReadOnlyCollection<ReplicaLog> logs) => Write(logs, RowBytesMin + (4 * MemberBytes), static (ref writer, log) =>
     {
         writer.WriteUuid(log.Group.TopicId);
         writer.WriteInt32(log.Group.Partition);
         writer.WriteUuid(log.Replica.NodeUuid);
         writer.WriteInt8((sbyte)(
-            (log.IsLeader ? 1 : 0) | (log.IsDamaged ? 2 : 0) | (log.IsSuspect ? 4 : 0) | (log.IsRefilling ? 8 : 0) | (log.IsClosed ? 16 : 0)
+            (log.IsLeader ? 1 : 0) | (log.IsCorrupt ? 2 : 0) | (log.IsSuspect ? 4 : 0) | (log.IsRefilling ? 8 : 0) | (log.IsClosed ? 16 : 0)
             | (log.HasMissedConfiguration ? 32 : 0)));
         writer.WriteInt32(log.Term.Value);
         writer.WriteInt32(log.LastTerm.Value);
@@ -57,7 +57,7 @@ internal static class ReplicaLogsCodec
     /// <param name="from">The responding broker, which hosts the replicas.</param>
     /// <param name="bytes">The response.</param>
     /// <exception cref="InvalidDataException">The response is malformed.</exception>
-    internal static List<ReplicaLog> DecodeAnswer(NodeId from, ReadOnlyMemory<byte> bytes)
+    internal static List<ReplicaLog> DecodeResponse(NodeId from, ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
         var logs = new List<ReplicaLog>();
@@ -69,7 +69,7 @@ internal static class ReplicaLogsCodec
             logs.Add(new ReplicaLog(group, replica)
             {
                 IsLeader = (flags & 1) != 0,
-                IsDamaged = (flags & 2) != 0,
+                IsCorrupt = (flags & 2) != 0,
                 IsSuspect = (flags & 4) != 0,
                 IsRefilling = (flags & 8) != 0,
                 IsClosed = (flags & 16) != 0,

@@ -25,48 +25,48 @@ internal delegate IReadOnlyList<ReplicaDescription> ReplicaFinder(RaftGroupId gr
 internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder find, IPeerCalls peers, TimeProvider time, ILogger logger)
 {
     /// <summary>The survey timeout. A live broker responds within milliseconds unless it must open a log first.</summary>
-    private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Runs unclean elections. Controller only.</summary>
-    /// <param name="asked">The partitions, or null for all leaderless partitions.</param>
-    /// <param name="patience">The request timeout.</param>
+    /// <param name="requested">The partitions, or null for all leaderless partitions.</param>
+    /// <param name="timeout">The request timeout.</param>
     /// <exception cref="MetadataUnavailableException">This broker is not the controller any more.</exception>
     /// <exception cref="TimeoutException">The timeout expired before the decision was committed.</exception>
-    internal async Task<ImmutableArray<ElectionResult>> ElectAsync(ImmutableArray<(string Topic, int Partition)>? asked, TimeSpan patience)
+    internal async Task<ImmutableArray<ElectionResult>> ElectAsync(ImmutableArray<(string Topic, int Partition)>? requested, TimeSpan timeout)
     {
         // Start the timer first: the survey counts toward the timeout.
-        var limit = Task.Delay(patience, time);
-        var survey = await SurveyAsync(cluster.Image, asked);
+        var limit = Task.Delay(timeout, time);
+        var survey = await SurveyAsync(cluster.Image, requested);
         var decided = cluster.DecideAsync(
             machine =>
             {
-                var decision = machine.DecideUncleanElection(asked, survey);
-                foreach (var result in decision.Result) Announce(result);
+                var decision = machine.DecideUncleanElection(requested, survey);
+                foreach (var result in decision.Result) LogElection(result);
                 return decision;
             },
             CancellationToken.None);
         if (await Task.WhenAny(decided, limit) != decided) throw new TimeoutException();
         var results = await decided;
-        while (results.Any(result => !IsLed(result)))
+        while (results.Any(result => !HasLeader(result)))
         {
-            if (limit.IsCompleted) return [.. results.Select(result => IsLed(result) ? result : StillWaiting(result))];
-            await Task.Delay(LookInterval, time);
+            if (limit.IsCompleted) return [.. results.Select(result => HasLeader(result) ? result : AsTimedOut(result))];
+            await Task.Delay(PollInterval, time);
         }
 
         return results;
     }
 
     /// <summary>Handles the <see cref="PeerCall"/> from another broker.</summary>
-    internal async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    internal async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var groups = ReplicaLogsCodec.DecodeRequest(request);
-        return ReplicaLogsCodec.EncodeAnswer(await DescribeHereAsync(cluster.Image, groups));
+        return ReplicaLogsCodec.EncodeResponse(await DescribeLocalReplicasAsync(cluster.Image, groups));
     }
 
     /// <summary>Logs the possible data loss before the decision is proposed, so that it is recorded whatever the outcome.</summary>
-    private void Announce(ElectionResult result)
+    private void LogElection(ElectionResult result)
     {
         if (result.Survivor is not { } survivor) return;
         var others = survivor.KnownEnd > survivor.End
@@ -75,9 +75,9 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
         Log.GoesOnFromSurvivor(logger, result.Topic, result.Partition, survivor.Replica.Node.Value, survivor.Epoch.Value, survivor.End.Value, others);
     }
 
-    private async Task<ReplicaSurvey> SurveyAsync(MetadataImage image, ImmutableArray<(string Topic, int Partition)>? asked)
+    private async Task<ReplicaSurvey> SurveyAsync(MetadataImage image, ImmutableArray<(string Topic, int Partition)>? requested)
     {
-        var names = asked is { } some ? some.GroupBy(static row => row.Topic).ToDictionary(static rows => rows.Key, static rows => rows.Select(static row => row.Partition).ToHashSet()) : null;
+        var names = requested is { } some ? some.GroupBy(static row => row.Topic).ToDictionary(static rows => rows.Key, static rows => rows.Select(static row => row.Partition).ToHashSet()) : null;
         var partitions = (
             from topic in image.TopicsByName.Values
             where names is null || names.ContainsKey(topic.Name)
@@ -86,30 +86,30 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
             select (Group: topic.GroupOf(partition.Index), Partition: partition)).ToList();
 
         // Fenced brokers are surveyed too, but their responses are optional.
-        var answers = await Task.WhenAll(image.Brokers.Values.Select(async broker =>
+        var responses = await Task.WhenAll(image.Brokers.Values.Select(async broker =>
         {
             // Older releases do not support the call; the decision reports that.
-            if (image.FormatLevel < ClusterFeatures.SurvivorsLevel && broker.Id != cluster.SelfId) return (Broker: broker, Logs: []);
+            if (image.FormatLevel < ClusterFeatures.UncleanElectionLevel && broker.Id != cluster.SelfId) return (Broker: broker, Logs: []);
             List<RaftGroupId> groups = [.. partitions.Where(row => row.Partition.HasReplicaOn(broker.Id)).Select(static row => row.Group)];
-            return (Broker: broker, Logs: groups.Count == 0 ? [] : await AskAsync(image, broker.Id, groups));
+            return (Broker: broker, Logs: groups.Count == 0 ? [] : await DescribeReplicasAsync(image, broker.Id, groups));
         }));
         return new ReplicaSurvey(
-            [.. answers.SelectMany(static answer => answer.Logs ?? [])],
-            [.. answers.Where(static answer => answer.Logs is null && !answer.Broker.IsFenced).Select(static answer => answer.Broker.Id.Value)])
+            [.. responses.SelectMany(static response => response.Logs ?? [])],
+            [.. responses.Where(static response => response.Logs is null && !response.Broker.IsFenced).Select(static response => response.Broker.Id.Value)])
         {
             ImageAtStart = image,
         };
     }
 
     /// <summary>Returns null if the broker does not respond.</summary>
-    private async Task<IReadOnlyList<ReplicaLog>?> AskAsync(MetadataImage image, NodeId broker, List<RaftGroupId> groups)
+    private async Task<IReadOnlyList<ReplicaLog>?> DescribeReplicasAsync(MetadataImage image, NodeId broker, List<RaftGroupId> groups)
     {
-        if (broker == cluster.SelfId) return await DescribeHereAsync(image, groups);
-        using var limit = new CancellationTokenSource(AskPatience, time);
+        if (broker == cluster.SelfId) return await DescribeLocalReplicasAsync(image, groups);
+        using var limit = new CancellationTokenSource(RequestTimeout, time);
         try
         {
-            var answer = await peers.CallAsync(broker, (byte)PeerCallKind.DescribeReplicas, ReplicaLogsCodec.EncodeRequest(groups), limit.Token);
-            return ReplicaLogsCodec.DecodeAnswer(broker, answer);
+            var response = await peers.CallAsync(broker, (byte)PeerCallKind.DescribeReplicas, ReplicaLogsCodec.EncodeRequest(groups), limit.Token);
+            return ReplicaLogsCodec.DecodeResponse(broker, response);
         }
         catch (Exception e) when (e is PeerCallException or OperationCanceledException or InvalidDataException)
         {
@@ -118,7 +118,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     }
 
     /// <summary>Runs on the thread pool, because describing a replica may block on its pump or on the disk.</summary>
-    private Task<List<ReplicaLog>> DescribeHereAsync(MetadataImage image, List<RaftGroupId> groups) => Task.Run(() =>
+    private Task<List<ReplicaLog>> DescribeLocalReplicasAsync(MetadataImage image, List<RaftGroupId> groups) => Task.Run(() =>
     {
         var logs = new List<ReplicaLog>();
         foreach (var group in groups)
@@ -134,7 +134,7 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     internal static ReplicaLog LogOf(RaftGroupId group, ReplicaDescription found) => new(group, Identity(found.Self))
     {
         IsLeader = found.IsLeader,
-        IsDamaged = found.IsDamaged,
+        IsCorrupt = found.IsCorrupt,
         IsSuspect = found.IsSuspect,
         IsRefilling = found.IsRefilling,
         HasMissedConfiguration = found.HasMissedConfiguration,
@@ -150,12 +150,12 @@ internal sealed class UncleanElections(IClusterMetadata cluster, ReplicaFinder f
     private static ReplicaIdentity Identity(Member member) => new(member.Node, member.ReplicaUuid);
 
     /// <summary>True once the surviving replica has reported that it leads, or if there is nothing to wait for.</summary>
-    private bool IsLed(ElectionResult result) =>
+    private bool HasLeader(ElectionResult result) =>
         result.Survivor is not { } survivor
         || !cluster.Image.TryGetTopic(result.Topic, out var topic)
         || topic.Partitions[result.Partition].LeaderEpoch > survivor.Epoch;
 
-    private static ElectionResult StillWaiting(ElectionResult result) => result with
+    private static ElectionResult AsTimedOut(ElectionResult result) => result with
     {
         Error = ErrorCode.RequestTimedOut,
         Message = $"Broker {result.Survivor!.Replica.Node} was elected but has not become the leader yet. See that broker's log for the reason.",

@@ -22,9 +22,9 @@ internal static class AuthenticationChecks
         for (var i = 0; i < options.Listeners.Count; i++)
         {
             // An operator who sets SASL options expects authentication to be enforced.
-            var (listener, isSound) = (options.Listeners[i], errors.IsSound($"listeners.{i}.security") && errors.IsSound($"listeners.{i}.sasl.mechanisms"));
+            var (listener, isValid) = (options.Listeners[i], errors.IsValid($"listeners.{i}.security") && errors.IsValid($"listeners.{i}.sasl.mechanisms"));
             var isSet = listener.Sasl.SessionLifetime is not null || !listener.Sasl.Mechanisms.SequenceEqual(defaults.Mechanisms);
-            if (isSet && isSound && !listener.Security.WantsLogins())
+            if (isSet && isValid && !listener.Security.UsesSasl())
                 errors.Add($"listeners.{i}.sasl", "has no effect, because the listener does not use SASL; set security: saslTls or saslPlaintext");
         }
 
@@ -70,7 +70,7 @@ internal static class AuthenticationChecks
     internal static void AddWarnings(BrokerOptions options, List<string> warnings)
     {
         var hasAdministrator = options.Security.Administrator.Name is not null;
-        if (!options.Listeners.Exists(static l => l.Security.WantsLogins()))
+        if (!options.Listeners.Exists(static l => l.Security.UsesSasl()))
         {
             // Only a warning: SASL is enabled one listener at a time, and the administrator may be configured first.
             if (hasAdministrator && !AcceptsPasswords(options)) warnings.Add($"{Administrator} has no effect, because no listener uses SASL; set a listener's security to saslTls or saslPlaintext");
@@ -78,7 +78,7 @@ internal static class AuthenticationChecks
         }
 
         if (!hasAdministrator) warnings.Add($"{Administrator} is not set: only existing users can authenticate");
-        if (PeerListener.IsOpen(options) && !options.Cluster.Listener.Tls.IsOn)
+        if (PeerListener.AcceptsRemoteConnections(options) && !options.Cluster.Listener.Tls.IsOn)
             warnings.Add("the connections between brokers are not encrypted, and carry SCRAM keys: an eavesdropper can authenticate as those users; set cluster.listener.tls");
     }
 }

@@ -19,13 +19,13 @@ internal static class AuthorizationChecks
     internal static void AddErrors(BrokerOptions options, ConfigErrors errors)
     {
         if (options.Security is not { Authorizer: AuthorizerKind.Acl, AllowEveryoneIfNoAcl: false }) return;
-        if (!errors.IsSound(Authorizer) || !errors.IsSound(SuperUsers) || !errors.IsSound(AllowEveryone)) return;
+        if (!errors.IsValid(Authorizer) || !errors.IsValid(SuperUsers) || !errors.IsValid(AllowEveryone)) return;
         var superUsers = SuperUsersOf(options.Security).ToList();
         if (superUsers.Count == 0)
         {
             errors.Add(errors.OriginOf(Authorizer), SuperUsers, $"is required because of {Authorizer}: acl. Without a super user, no client could create the first ACL");
         }
-        else if (!superUsers.Contains(ClientIdentity.Anonymous) && !options.Listeners.Exists(Identifies))
+        else if (!superUsers.Contains(ClientIdentity.Anonymous) && !options.Listeners.Exists(AuthenticatesClients))
         {
             errors.Add(Authorizer,
                 "is acl, but no listener authenticates clients, so no super user could connect. Set a listener's security to saslTls or saslPlaintext, or set its tls.clientAuth");
@@ -43,11 +43,11 @@ internal static class AuthorizationChecks
         if (options.Security.Authorizer == AuthorizerKind.Observe) warnings.Add($"{Authorizer} is observe: ACL denials are logged but not enforced");
         if (options.Security.AllowEveryoneIfNoAcl)
             warnings.Add($"{AllowEveryone} is true: every client has full access to resources without an ACL, and can change ACLs until the cluster has one");
-        foreach (var listener in options.Listeners.Where(static listener => !Identifies(listener)))
+        foreach (var listener in options.Listeners.Where(static listener => !AuthenticatesClients(listener)))
             warnings.Add($"listener '{listener.Name}' does not authenticate clients: they are all {ClientIdentity.Anonymous}, and that principal's ACLs apply");
     }
 
     /// <summary>True if the listener's clients can authenticate as a principal other than <see cref="ClientIdentity.Anonymous"/>.</summary>
-    private static bool Identifies(ListenerOptions listener) =>
-        listener.Security.WantsLogins() || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
+    private static bool AuthenticatesClients(ListenerOptions listener) =>
+        listener.Security.UsesSasl() || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth != TlsClientAuth.None);
 }

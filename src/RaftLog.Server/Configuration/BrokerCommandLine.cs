@@ -43,13 +43,13 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
                     return new BrokerCommandLine(BrokerVerb.Version, null, [], null);
                 case "--config" or "--set":
                     value ??= ++i < arguments.Count ? arguments[i] : null;
-                    if (string.IsNullOrEmpty(value)) return Wrong(name == "--config" ? "--config needs a file" : "--set needs key=value");
+                    if (string.IsNullOrEmpty(value)) return Invalid(name == "--config" ? "--config needs a file" : "--set needs key=value");
                     if (name == "--set") settings.Add(value);
                     else if (configFile is null) configFile = value;
-                    else return Wrong("--config is given twice");
+                    else return Invalid("--config is given twice");
                     break;
                 default:
-                    return Wrong($"unknown argument '{WithoutValue(arguments[i])}'" + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : ""));
+                    return Invalid($"unknown argument '{WithoutValue(arguments[i])}'" + (Suggestion.For(name, Names) is { } near ? $"; did you mean '{near}'?" : ""));
             }
         }
 
@@ -65,7 +65,7 @@ public sealed record BrokerCommandLine(BrokerVerb Verb, string? ConfigFile, IRea
     /// <summary>The value of a misspelled or misplaced setting may be a secret.</summary>
     private static string WithoutValue(string argument) => argument.Split('=', 2) is [var name, _] ? $"{name}=..." : argument;
 
-    private static BrokerCommandLine Wrong(string problem) => new(BrokerVerb.Run, null, [], problem);
+    private static BrokerCommandLine Invalid(string problem) => new(BrokerVerb.Run, null, [], problem);
 }
 
 /// <summary>The action requested on the command line.</summary>

@@ -44,8 +44,8 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         var fileName = configFile ?? DefaultFileName;
         try
         {
-            var yaml = TextDecoder.DecodeWithStrays(File.ReadAllBytes(fileName));
-            InvalidUtf8Bytes.RefuseOutsideComments(yaml);
+            var yaml = TextDecoder.DecodeKeepingInvalidBytes(File.ReadAllBytes(fileName));
+            InvalidUtf8Bytes.RejectOutsideComments(yaml);
             return Read(fileName, yaml);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or SecurityException or ArgumentException)
@@ -53,18 +53,18 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
             var problem = e is FileNotFoundException or DirectoryNotFoundException ? "no such file"
                 : Directory.Exists(fileName) ? "is a directory, not a file"
                 : "cannot be read: " + e.Message;
-            return Unread(new ConfigError(fileName, "", problem));
+            return Unreadable(new ConfigError(fileName, "", problem));
         }
         catch (UnreadableTextException e)
         {
-            return Unread(new ConfigError($"{fileName}:{e.Line}:{e.Column}", "", e.Message));
+            return Unreadable(new ConfigError($"{fileName}:{e.Line}:{e.Column}", "", e.Message));
         }
 
         BrokerConfiguration Read(string name, string yaml) =>
-            Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables ? new KafkaVolumes().Judge(read) : read;
+            Parse(name, yaml, environment, settings, rules) is var read && read.HasKafkaVariables ? new KafkaVolumes().Validate(read) : read;
 
         // Still read the environment and the command line, so that all errors are reported at once.
-        BrokerConfiguration Unread(ConfigError error) => new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
+        BrokerConfiguration Unreadable(ConfigError error) => new(new BrokerOptions(), [error, .. Parse(fileName, "", environment, settings, rules).Errors]);
     }
 
     /// <summary>Like <see cref="Load"/>, but takes the file's text.</summary>
@@ -111,7 +111,7 @@ public sealed record BrokerConfiguration(BrokerOptions Options, IReadOnlyList<Co
         var options = new BrokerOptions();
         ConfigKey<BrokerOptions>.BindAll(keys, options, tree, "", errors);
         BrokerOptionsChecks.AddCrossErrors(options, errors);
-        var warnings = kafka?.Judge(options) ?? [];
+        var warnings = kafka?.Validate(options) ?? [];
         return new BrokerConfiguration(options, errors.InReadingOrder()) { Warnings = warnings, Origins = errors, HasKafkaVariables = kafka is not null };
     }
 }

@@ -28,7 +28,7 @@ public static class BrokerOptionsChecks
         foreach (var listener in options.Listeners)
         {
             if (IsLoopback(listener.Address) || (listener.Security.IsEncrypted() && listener.Tls.ClientAuth == TlsClientAuth.Require)) continue;
-            if (!listener.Security.WantsLogins() && options.Security.Authorizer != AuthorizerKind.Acl)
+            if (!listener.Security.UsesSasl() && options.Security.Authorizer != AuthorizerKind.Acl)
                 warnings.Add($"listener '{listener.Name}' on {listener.Address} has no authentication: any client that reaches it can read, write and delete everything");
             else if (!listener.Security.IsEncrypted())
                 warnings.Add($"listener '{listener.Name}' on {listener.Address} is not encrypted: an eavesdropper can read all traffic");
@@ -41,27 +41,27 @@ public static class BrokerOptionsChecks
         {
             warnings.Add($"admin.anonymous is set: any client that reaches the admin endpoint on {options.Admin.Address} can read and write records as User:ANONYMOUS");
         }
-        else if (!IsLoopback(options.Admin.Address) && !AdminChecks.WantsLogins(options.Admin))
+        else if (!IsLoopback(options.Admin.Address) && !AdminChecks.EndpointRequiresAuthentication(options.Admin))
         {
             warnings.Add($"the admin endpoint on {options.Admin.Address} has no authentication: any client that reaches it can read metrics and health");
         }
 
-        if (!PeerListener.IsAlone(options)) AddClusterWarnings(options, warnings);
+        if (!PeerListener.IsStandalone(options)) AddClusterWarnings(options, warnings);
         if (options.Node.IsInMemory) warnings.Add($"node.dataDir is {NodeOptions.InMemoryDataDir}: all data is lost when this process exits");
         return warnings;
     }
 
     private static void AddClusterWarnings(BrokerOptions options, List<string> warnings)
     {
-        if (PeerListener.IsOpen(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
+        if (PeerListener.AcceptsRemoteConnections(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
         {
             warnings.Add($"the peer listener on {PeerListener.AddressOf(options)} does not authenticate brokers: any host that reaches it can impersonate a broker; set cluster.secretFile or cluster.listener.tls");
         }
 
         var seeds = options.Cluster.Seeds.Count;
         if (seeds % 2 == 0) warnings.Add($"{seeds} seeds tolerate no more failures than {seeds - 1}: use an odd number");
-        var isSpread = options.Cluster.Seeds.Exists(s => !IsLoopback(HostAddress.Split(s.Address).Host));
-        if (!isSpread) return;
+        var hasRemoteSeeds = options.Cluster.Seeds.Exists(s => !IsLoopback(HostAddress.Split(s.Address).Host));
+        if (!hasRemoteSeeds) return;
         foreach (var listener in options.Listeners)
         {
             if (IsLoopback(listener.AdvertisedEndpoint(boundPort: 0).Host))
@@ -71,7 +71,7 @@ public static class BrokerOptionsChecks
 
     internal static void AddCrossErrors(BrokerOptions options, ConfigErrors errors)
     {
-        if (options.Listeners.Count == 0 && errors.IsSound("listeners")) errors.Add("listeners", "needs at least 1 item");
+        if (options.Listeners.Count == 0 && errors.IsValid("listeners")) errors.Add("listeners", "needs at least 1 item");
         CheckNames(options, errors);
         CheckAdvertised(options, errors);
         CheckPorts(options, errors);
@@ -82,10 +82,10 @@ public static class BrokerOptionsChecks
         ListenerTlsChecks.Add(options, errors);
         AuthenticationChecks.AddErrors(options, errors);
         AuthorizationChecks.AddErrors(options, errors);
-        if (HasSoundPeers(options, errors)) PeerChecks.AddErrors(options, errors);
-        if (options.Network.RequestMemoryMax < options.Network.RequestBytesMax && BothSound("network.requestMemoryMax", "network.requestBytesMax", errors))
+        if (HasValidPeerConfig(options, errors)) PeerChecks.AddErrors(options, errors);
+        if (options.Network.RequestMemoryMax < options.Network.RequestBytesMax && BothValid("network.requestMemoryMax", "network.requestBytesMax", errors))
         {
-            AddAtWritten(errors, "network.requestMemoryMax", "network.requestBytesMax",
+            AddAtConfiguredKey(errors, "network.requestMemoryMax", "network.requestBytesMax",
                 $"must be at least network.requestBytesMax ({Units.FormatSize(options.Network.RequestBytesMax)}), is {Units.FormatSize(options.Network.RequestMemoryMax)}");
         }
     }
@@ -96,7 +96,7 @@ public static class BrokerOptionsChecks
         {
             var name = options.Listeners[i].Name;
             var first = options.Listeners.FindIndex(l => l.Name == name);
-            if (first < i && BothSound($"listeners.{i}.name", $"listeners.{first}.name", errors))
+            if (first < i && BothValid($"listeners.{i}.name", $"listeners.{first}.name", errors))
             {
                 errors.Add($"listeners.{i}.name", $"'{name}' is already the name of listeners.{first}");
             }
@@ -109,7 +109,7 @@ public static class BrokerOptionsChecks
         {
             var listener = options.Listeners[i];
             var path = $"listeners.{i}.advertised";
-            if (!BothSound(path, $"listeners.{i}.address", errors)) continue;
+            if (!BothValid(path, $"listeners.{i}.address", errors)) continue;
 
             if (listener.Advertised is null)
             {
@@ -127,11 +127,11 @@ public static class BrokerOptionsChecks
     {
         var taken = new List<(string Owner, IPAddress Address, int Port)>();
         var wanted = options.Listeners.Select((l, i) => (Owner: $"listeners.{i}", l.Address, l.Port)).Append((Owner: "admin", options.Admin.Address, options.Admin.Port));
-        if (HasSoundPeers(options, errors) && PeerListener.AddressOf(options) is { } peers) wanted = wanted.Append(("cluster.listener", peers, PeerListener.PortOf(options)));
+        if (HasValidPeerConfig(options, errors) && PeerListener.AddressOf(options) is { } peers) wanted = wanted.Append(("cluster.listener", peers, PeerListener.PortOf(options)));
         foreach (var (owner, text, port) in wanted)
         {
             if (port == 0 || !HostAddress.TryParseIp(text, out var address)) continue;
-            if (!BothSound(owner + ".port", owner + ".address", errors)) continue;
+            if (!BothValid(owner + ".port", owner + ".address", errors)) continue;
 
             var other = taken.FirstOrDefault(t => t.Port == port && Overlap(t.Address, address));
             if (other.Owner is not null) errors.Add(owner + ".port", $"port {port} is already taken by {other.Owner}");
@@ -142,8 +142,8 @@ public static class BrokerOptionsChecks
     private static void CheckTiming(BrokerOptions options, ConfigErrors errors)
     {
         var least = options.Cluster.Heartbeat * 3;
-        if (options.Cluster.ElectionTimeout >= least || !BothSound("cluster.electionTimeout", "cluster.heartbeat", errors)) return;
-        AddAtWritten(errors, "cluster.electionTimeout", "cluster.heartbeat",
+        if (options.Cluster.ElectionTimeout >= least || !BothValid("cluster.electionTimeout", "cluster.heartbeat", errors)) return;
+        AddAtConfiguredKey(errors, "cluster.electionTimeout", "cluster.heartbeat",
             $"must be at least three times cluster.heartbeat ({Units.FormatMilliseconds((long)least.TotalMilliseconds)}), is {Units.FormatMilliseconds((long)options.Cluster.ElectionTimeout.TotalMilliseconds)}");
     }
 
@@ -153,24 +153,24 @@ public static class BrokerOptionsChecks
         for (var i = 1; i < seeds.Count; i++)
         {
             var sameId = seeds.FindIndex(s => s.Id == seeds[i].Id);
-            if (sameId < i && BothSound($"cluster.seeds.{i}.id", $"cluster.seeds.{sameId}.id", errors)) errors.Add($"cluster.seeds.{i}.id", $"{seeds[i].Id} is already the id of cluster.seeds.{sameId}");
+            if (sameId < i && BothValid($"cluster.seeds.{i}.id", $"cluster.seeds.{sameId}.id", errors)) errors.Add($"cluster.seeds.{i}.id", $"{seeds[i].Id} is already the id of cluster.seeds.{sameId}");
             var sameAddress = seeds.FindIndex(s => s.Address == seeds[i].Address);
-            if (sameAddress < i && BothSound($"cluster.seeds.{i}.address", $"cluster.seeds.{sameAddress}.address", errors)) errors.Add($"cluster.seeds.{i}.address", $"{seeds[i].Address} is already the address of cluster.seeds.{sameAddress}");
+            if (sameAddress < i && BothValid($"cluster.seeds.{i}.address", $"cluster.seeds.{sameAddress}.address", errors)) errors.Add($"cluster.seeds.{i}.address", $"{seeds[i].Address} is already the address of cluster.seeds.{sameAddress}");
         }
 
-        if (!HasSoundPeers(options, errors)) return;
+        if (!HasValidPeerConfig(options, errors)) return;
         var listener = options.Cluster.Listener;
         if (PeerListener.AddressOf(options) is not { } address)
         {
             var why = PeerListener.OwnSeed(options) is { } own
                 ? $"seed {own.Id} is reached at {own.Address}, which is not loopback"
                 : "the seeds are on other machines and connect to this broker too";
-            AddAtWritten(errors, "cluster.listener.address", "cluster.seeds", $"is required: {why}; 0.0.0.0 listens on all interfaces");
+            AddAtConfiguredKey(errors, "cluster.listener.address", "cluster.seeds", $"is required: {why}; 0.0.0.0 listens on all interfaces");
             return;
         }
 
-        var isTold = listener.Advertised is not null || PeerListener.OwnSeed(options) is not null;
-        if (!isTold && HostAddress.IsAny(address))
+        var hasAdvertisedAddress = listener.Advertised is not null || PeerListener.OwnSeed(options) is not null;
+        if (!hasAdvertisedAddress && HostAddress.IsAny(address))
         {
             errors.Add("cluster.listener.advertised", $"is required when the address is {address}, which other brokers cannot connect to");
         }
@@ -180,30 +180,30 @@ public static class BrokerOptionsChecks
     private static void CheckPeerTls(PeerTlsOptions tls, ConfigErrors errors)
     {
         (string Name, string? File)[] files = [("certificate", tls.Certificate), ("key", tls.Key), ("ca", tls.Ca)];
-        if (Array.FindIndex(files, f => f.File is not null) is var said and >= 0)
+        if (Array.FindIndex(files, f => f.File is not null) is var firstSet and >= 0)
         {
             foreach (var (name, file) in files)
             {
                 const string Section = "cluster.listener.tls.";
-                if (file is null && errors.IsSound(Section + name))
-                    AddAtWritten(errors, Section + name, Section + files[said].Name, $"is required because {Section}{files[said].Name} is set");
+                if (file is null && errors.IsValid(Section + name))
+                    AddAtConfiguredKey(errors, Section + name, Section + files[firstSet].Name, $"is required because {Section}{files[firstSet].Name} is set");
             }
         }
     }
 
     /// <summary>True if the broker has peers and the related settings have no errors.</summary>
-    private static bool HasSoundPeers(BrokerOptions options, ConfigErrors errors)
+    private static bool HasValidPeerConfig(BrokerOptions options, ConfigErrors errors)
     {
-        if (!errors.IsSound("cluster.seeds") || !errors.IsSound("node.id")) return false;
+        if (!errors.IsValid("cluster.seeds") || !errors.IsValid("node.id")) return false;
         if (!options.Cluster.Seeds.TrueForAll(s => HostAddress.TrySplit(s.Address, out _, out _))) return false;
-        return !PeerListener.IsAlone(options) && BothSound("cluster.listener.address", "cluster.listener.port", errors);
+        return !PeerListener.IsStandalone(options) && BothValid("cluster.listener.address", "cluster.listener.port", errors);
     }
 
     /// <summary>Reports an error for <paramref name="path"/> at that key's source location, or at the other key's if it was not set.</summary>
-    private static void AddAtWritten(ConfigErrors errors, string path, string otherPath, string problem) =>
+    private static void AddAtConfiguredKey(ConfigErrors errors, string path, string otherPath, string problem) =>
         errors.Add(errors.ExactOriginOf(path) ?? errors.ExactOriginOf(otherPath), path, problem);
 
-    private static bool BothSound(string path, string otherPath, ConfigErrors errors) => errors.IsSound(path) && errors.IsSound(otherPath);
+    private static bool BothValid(string path, string otherPath, ConfigErrors errors) => errors.IsValid(path) && errors.IsValid(otherPath);
 
     internal static bool IsLoopback(string address) => HostAddress.TryParseIp(address, out var ip) && IPAddress.IsLoopback(ip);
 

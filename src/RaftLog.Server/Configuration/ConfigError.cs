@@ -12,8 +12,8 @@ public sealed record ConfigError(string? Origin, string Path, string Problem)
     public override string ToString()
     {
         // The origin "--set a.b=1" already names the key. So does "--set a.b", the form that omits a possible password.
-        var pathIsSaid = Origin is not null && $"{Origin}=".StartsWith($"--set {Path}=", StringComparison.Ordinal);
-        var path = Path.Length == 0 || pathIsSaid ? "" : Path + ": ";
+        var originShowsPath = Origin is not null && $"{Origin}=".StartsWith($"--set {Path}=", StringComparison.Ordinal);
+        var path = Path.Length == 0 || originShowsPath ? "" : Path + ": ";
         return Origin is null ? path + Problem : $"{Origin}: {path}{Problem}";
     }
 }

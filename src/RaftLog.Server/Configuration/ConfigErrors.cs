@@ -6,7 +6,7 @@ internal sealed class ConfigErrors
     private readonly List<(ConfigOrigin? Origin, ConfigError Error)> _errors = [];
     private readonly Dictionary<string, ConfigOrigin> _origins = new(StringComparer.Ordinal);
 
-    public void Remember(string path, ConfigOrigin origin) => _origins[path] = origin;
+    public void SetOrigin(string path, ConfigOrigin origin) => _origins[path] = origin;
 
     /// <summary>Returns the source location of <paramref name="path"/> or of its nearest configured ancestor, or null if there is none.</summary>
     public ConfigOrigin? OriginOf(string path)
@@ -29,7 +29,7 @@ internal sealed class ConfigErrors
         _errors.Add((origin, new ConfigError(origin?.Text, path, problem)));
 
     /// <summary>False if this key already has an error. Cross-key checks should then skip it.</summary>
-    public bool IsSound(string path) => !_errors.Any(e => e.Error.Path == path);
+    public bool IsValid(string path) => !_errors.Any(e => e.Error.Path == path);
 
     public IReadOnlyList<ConfigError> InReadingOrder() =>
         [.. _errors.OrderBy(e => e.Origin, Comparer<ConfigOrigin?>.Default).Select(e => e.Error)];

@@ -66,7 +66,7 @@ internal abstract class ConfigKey<TOwner>(string name, string doc) : ConfigKey(n
         {
             var key = keys.FirstOrDefault(k => k.Name == name || k.Alias == name);
             var childPath = Join(path, key?.Name ?? name);
-            errors.Remember(childPath, child.Origin);
+            errors.SetOrigin(childPath, child.Origin);
             if (key is not null && key.Name != name && mapping.Children.ContainsKey(key.Name))
                 errors.Add(child.Origin, childPath, $"duplicate key; remove its alias '{name}'");
             else if (key is not null) key.Bind(owner, child, childPath, errors);
@@ -122,11 +122,11 @@ internal sealed class ValueKey<TOwner, TValue>(
                 set(owner, value);
                 break;
             case RawKind.Scalar:
-                _ = type.TryParse(node.Text, out _, out var refusal);
-                errors.Add(node.Origin, path, refusal);
+                _ = type.TryParse(node.Text, out _, out var parseError);
+                errors.Add(node.Origin, path, parseError);
                 break;
             default:
-                errors.Add(node.Origin, path, $"expected {type.Label}, found {node.Kind.InWords()}");
+                errors.Add(node.Origin, path, $"expected {type.Label}, found {node.Kind.Describe()}");
                 break;
         }
     }
@@ -155,7 +155,7 @@ internal sealed class SectionKey<TOwner, TSection>(
     {
         if (node.Kind == RawKind.Null) return;
         if (node.Kind == RawKind.Mapping) ConfigKey<TSection>.BindAll(keys, get(owner), node, path, errors);
-        else errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.InWords()}");
+        else errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
     }
 
     public override void Check(TOwner owner, string path, ConfigErrors errors)
@@ -211,7 +211,7 @@ internal sealed class ListKey<TOwner, TItem>(
                 else Replace(get(owner), items);
                 break;
             default:
-                errors.Add(node.Origin, path, $"expected a list, found {node.Kind.InWords()}");
+                errors.Add(node.Origin, path, $"expected a list, found {node.Kind.Describe()}");
                 break;
         }
     }
@@ -251,7 +251,7 @@ internal sealed class ListKey<TOwner, TItem>(
         foreach (var (index, itemNode) in node.Items)
         {
             var itemPath = $"{path}.{index}";
-            errors.Remember(itemPath, itemNode.Origin);
+            errors.SetOrigin(itemPath, itemNode.Origin);
             while (bound.Count < index && bound.Count < ItemsByDefault) bound.Add(new TItem());
             if (index != bound.Count)
             {
@@ -262,7 +262,7 @@ internal sealed class ListKey<TOwner, TItem>(
             var item = new TItem();
             bound.Add(item);
             if (itemNode.Kind == RawKind.Mapping) ConfigKey<TItem>.BindAll(keys, item, itemNode, itemPath, errors);
-            else errors.Add(itemNode.Origin, itemPath, $"expected a section of keys, found {itemNode.Kind.InWords()}");
+            else errors.Add(itemNode.Origin, itemPath, $"expected a section of keys, found {itemNode.Kind.Describe()}");
         }
 
         Replace(list, bound);

@@ -25,7 +25,7 @@ internal sealed class EnumListKey<TOwner, T>(string name, OneOf<T> word, Func<TO
         var list = get(owner);
         list.Clear();
         list.AddRange(words);
-        if (errors.IsSound(path) && ProblemWith(list) is { } wrong) errors.Add(node.Origin, path, wrong);
+        if (errors.IsValid(path) && ProblemWith(list) is { } wrong) errors.Add(node.Origin, path, wrong);
     }
 
     public override void Check(TOwner owner, string path, ConfigErrors errors)

@@ -12,7 +12,7 @@ internal static class InvalidUtf8Bytes
     private const int First = 0xdc00;
 
     /// <summary>Returns the lone surrogate that represents an invalid byte.</summary>
-    internal static char ToChar(byte stray) => (char)(First + stray);
+    internal static char ToChar(byte invalidByte) => (char)(First + invalidByte);
 
     /// <summary>Returns the index of the first invalid byte at or after <paramref name="start"/>, or -1 if there is none.</summary>
     internal static int IndexIn(string text, int start)
@@ -27,7 +27,7 @@ internal static class InvalidUtf8Bytes
 
     /// <summary>Rejects invalid bytes in YAML keys and values.</summary>
     /// <exception cref="UnreadableTextException">A key or value has an invalid byte. The exception gives the position and the fix.</exception>
-    internal static void RefuseOutsideComments(string yaml)
+    internal static void RejectOutsideComments(string yaml)
     {
         if (IndexIn(yaml, 0) < 0) return;
         var parser = new Parser(new StringReader(yaml));
@@ -48,11 +48,11 @@ internal static class InvalidUtf8Bytes
     internal static UnreadableTextException ErrorAt(string text, int index)
     {
         var before = text.AsSpan(0, index);
-        var stray = text[index] - First;
+        var invalidByte = text[index] - First;
 
         // Most such files are Latin-1 or Windows-1252, which agree in this range.
-        var meant = stray >= 0xa0 ? $" (in Windows-1252 it is '{(char)stray}')" : "";
+        var hint = invalidByte >= 0xa0 ? $" (in Windows-1252 it is '{(char)invalidByte}')" : "";
         return new UnreadableTextException(
-            before.Count('\n') + 1, index - before.LastIndexOf('\n'), $"the byte 0x{stray:X2} is not UTF-8{meant}; save the file as UTF-8");
+            before.Count('\n') + 1, index - before.LastIndexOf('\n'), $"the byte 0x{invalidByte:X2} is not UTF-8{hint}; save the file as UTF-8");
     }
 }

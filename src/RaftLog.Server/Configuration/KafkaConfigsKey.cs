@@ -28,14 +28,14 @@ internal sealed class KafkaConfigsKey(
         if (node.Kind == RawKind.Null) return;
         if (node.Kind != RawKind.Mapping)
         {
-            errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.InWords()}");
+            errors.Add(node.Origin, path, $"expected a section of keys, found {node.Kind.Describe()}");
             return;
         }
 
         foreach (var (config, child) in node.Children)
         {
             var childPath = Join(path, config);
-            errors.Remember(childPath, child.Origin);
+            errors.SetOrigin(childPath, child.Origin);
             switch (child.Kind)
             {
                 case RawKind.Null:
@@ -45,7 +45,7 @@ internal sealed class KafkaConfigsKey(
                     BindConfig(owner, config, child, childPath, errors);
                     break;
                 default:
-                    errors.Add(child.Origin, childPath, $"expected a value, found {child.Kind.InWords()}; write the name with its dots, as Kafka does");
+                    errors.Add(child.Origin, childPath, $"expected a value, found {child.Kind.Describe()}; write the name with its dots, as Kafka does");
                     break;
             }
         }

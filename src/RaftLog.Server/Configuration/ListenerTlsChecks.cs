@@ -12,7 +12,7 @@ internal static class ListenerTlsChecks
         {
             var listener = options.Listeners[i];
             var (security, section) = ($"listeners.{i}.security", ListenerTls.SectionOf(i));
-            if (!errors.IsSound(security)) continue;
+            if (!errors.IsValid(security)) continue;
             if (!listener.Security.IsEncrypted())
             {
                 if (IsSet(listener.Tls)) errors.Add(section, $"has no effect while {security} is {Word(listener.Security)}; set that to tls, or remove this key");
@@ -20,7 +20,7 @@ internal static class ListenerTlsChecks
             else if (listener.Tls.Certificate is null)
             {
                 var isWritten = errors.ExactOriginOf(section) is not null;
-                if (errors.IsSound($"{section}.certificate"))
+                if (errors.IsValid($"{section}.certificate"))
                     errors.Add(errors.OriginOf(isWritten ? section : security), $"{section}.certificate", $"is required because {security} is {Word(listener.Security)}");
             }
             else
@@ -33,17 +33,17 @@ internal static class ListenerTlsChecks
     /// <summary>Checks a section that has a certificate.</summary>
     internal static void AddFileErrors(ListenerTlsOptions tls, string section, ConfigErrors errors)
     {
-        if (errors.IsSound($"{section}.clientAuth") && HasSoundClients(tls, section, errors) && ListenerTls.ProblemWith(tls, section) is { } problem)
+        if (errors.IsValid($"{section}.clientAuth") && ValidateClientAuth(tls, section, errors) && ListenerTls.ProblemWith(tls, section) is { } problem)
             errors.Add(problem.Key, problem.Problem);
     }
 
     /// <summary>Validates the client certificate settings.</summary>
-    private static bool HasSoundClients(ListenerTlsOptions tls, string section, ConfigErrors errors)
+    private static bool ValidateClientAuth(ListenerTlsOptions tls, string section, ConfigErrors errors)
     {
-        var isAsked = tls.ClientAuth != TlsClientAuth.None;
-        if (isAsked && tls.Ca is null)
+        var isClientAuthEnabled = tls.ClientAuth != TlsClientAuth.None;
+        if (isClientAuthEnabled && tls.Ca is null)
         {
-            if (errors.IsSound($"{section}.ca")) errors.Add(errors.OriginOf($"{section}.clientAuth"), $"{section}.ca", $"is required because {section}.clientAuth is set");
+            if (errors.IsValid($"{section}.ca")) errors.Add(errors.OriginOf($"{section}.clientAuth"), $"{section}.ca", $"is required because {section}.clientAuth is set");
             return false;
         }
 
@@ -54,7 +54,7 @@ internal static class ListenerTlsChecks
         ];
         foreach (var (name, isSet) in keys)
         {
-            if (isAsked || !isSet) continue;
+            if (isClientAuthEnabled || !isSet) continue;
             errors.Add($"{section}.{name}", $"has no effect while {section}.clientAuth is none; set that to request or require, or remove this key");
             return false;
         }

@@ -19,10 +19,10 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
             var origin = new ConfigOrigin(ConfigSource.Environment, ++order, 0, name);
             var segments = name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) ? name[Prefix.Length..].Split(VariableNames.Separator) : [];
             var isKnown = segments.Length > 0 && Find(root, segments[0], isEnvironment: true) is not null;
-            if (!isKnown && VariableNames.Meant(root, name) is { } meant)
+            if (!isKnown && VariableNames.FindIntended(root, name) is { } intended)
             {
                 // Kubernetes sets RAFTLOG_ADMIN_PORT=tcp://10.0.0.1:9644 for a service that is called raftlog-admin.
-                if (!value.Contains("://", StringComparison.Ordinal)) _misspelt.Add((RawNode.Override(origin, value), meant));
+                if (!value.Contains("://", StringComparison.Ordinal)) _misspelt.Add((RawNode.Override(origin, value), intended));
             }
             else if (segments.Length > 0)
             {
@@ -64,11 +64,11 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     /// </summary>
     public void ReportMisspeltVariables()
     {
-        foreach (var (value, meant) in _misspelt)
+        foreach (var (value, intended) in _misspelt)
         {
-            var key = meant[Prefix.Length..];
-            if (_applied.Contains(VariableNames.Fold(key)) || Find(key)?.Text == value.Text) continue;
-            errors.Add(value.Origin, "", $"is not recognized; did you mean {meant}? Separate the parts with two underscores");
+            var key = intended[Prefix.Length..];
+            if (_applied.Contains(VariableNames.Normalize(key)) || Find(key)?.Text == value.Text) continue;
+            errors.Add(value.Origin, "", $"is not recognized; did you mean {intended}? Separate the parts with two underscores");
         }
     }
 
@@ -91,7 +91,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         {
             var below = int.TryParse(segment, NumberStyles.None, CultureInfo.InvariantCulture, out var index)
                 ? node.Items.GetValueOrDefault(index)
-                : node.Children.FirstOrDefault(child => VariableNames.Fold(child.Key) == VariableNames.Fold(segment)).Value;
+                : node.Children.FirstOrDefault(child => VariableNames.Normalize(child.Key) == VariableNames.Normalize(segment)).Value;
             if (below is null) return null;
             node = below;
         }
@@ -102,7 +102,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
     /// <summary>Walks the key table and the tree one path segment at a time, and stores the value at the last segment.</summary>
     private void Apply(string[] segments, RawNode value, bool isEnvironment)
     {
-        _applied.Add(VariableNames.Fold(string.Concat(segments)));
+        _applied.Add(VariableNames.Normalize(string.Concat(segments)));
         var keys = root;
         var parent = tree;
         var path = "";
@@ -195,7 +195,7 @@ internal sealed class Overrides(IReadOnlyList<ConfigKey> root, RawNode tree, Con
         if (child?.Kind == kind) return child;
         if (child is not null && child.Kind != RawKind.Null)
         {
-            errors.Add(child.Origin, path, $"expected {kind.InWords()}, found {child.Kind.InWords()}");
+            errors.Add(child.Origin, path, $"expected {kind.Describe()}, found {child.Kind.Describe()}");
         }
 
         return kind == RawKind.List ? RawNode.List(origin) : RawNode.Mapping(origin);

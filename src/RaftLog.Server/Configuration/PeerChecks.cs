@@ -15,7 +15,7 @@ internal static class PeerChecks
         var tls = options.Cluster.Listener.Tls;
         var hasTls = tls is not { Certificate: null, Key: null, Ca: null }; // partial settings are reported separately
         var isProtected = options.Cluster.SecretFile is not null || (hasTls && tls.Required);
-        if (isProtected || !PeerListener.IsOpen(options) || !errors.IsSound(Secret) || ReasonIn(options) is not var (key, reason)) return;
+        if (isProtected || !PeerListener.AcceptsRemoteConnections(options) || !errors.IsValid(Secret) || ReasonIn(options) is not var (key, reason)) return;
         errors.Add(
             errors.OriginOf(key),
             Secret,
@@ -25,7 +25,7 @@ internal static class PeerChecks
 
     private static (string Key, string Reason)? ReasonIn(BrokerOptions options)
     {
-        var first = options.Listeners.FindIndex(static listener => listener.Security.WantsLogins());
+        var first = options.Listeners.FindIndex(static listener => listener.Security.UsesSasl());
         if (first >= 0) return ($"listeners.{first}.security", "a listener uses SASL");
         return options.Security.Authorizer == AuthorizerKind.Acl ? (Authorizer, $"ACLs are enforced ({Authorizer}: acl)") : null;
     }

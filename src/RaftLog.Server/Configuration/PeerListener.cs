@@ -12,7 +12,7 @@ internal static class PeerListener
     public const int DefaultPort = 9093;
 
     /// <summary>True for a standalone broker, which opens no inter-broker listener: it has no seeds, or is the only seed.</summary>
-    public static bool IsAlone(BrokerOptions options) =>
+    public static bool IsStandalone(BrokerOptions options) =>
         options.Cluster.Seeds.Count == 0 || (options.Cluster.Seeds.Count == 1 && OwnSeed(options) is not null);
 
     /// <summary>Returns this node's entry in <c>cluster.seeds</c>, or null if it is not a seed.</summary>
@@ -21,7 +21,7 @@ internal static class PeerListener
     /// <summary>Returns the address to bind, or null if it must be configured and is not.</summary>
     public static string? AddressOf(BrokerOptions options)
     {
-        if (options.Cluster.Listener.Address is { } said) return said;
+        if (options.Cluster.Listener.Address is { } configured) return configured;
         if (OwnSeed(options) is { } seed) return IsAtLoopback(seed) ? HostAddress.Split(seed.Address).Host : null;
 
         // Default to loopback only if all seeds are local: remote seeds could not connect.
@@ -29,8 +29,8 @@ internal static class PeerListener
     }
 
     /// <summary>True if the listener accepts remote connections.</summary>
-    public static bool IsOpen(BrokerOptions options) =>
-        !IsAlone(options) && AddressOf(options) is { } address && !(HostAddress.TryParseIp(address, out var ip) && IPAddress.IsLoopback(ip));
+    public static bool AcceptsRemoteConnections(BrokerOptions options) =>
+        !IsStandalone(options) && AddressOf(options) is { } address && !(HostAddress.TryParseIp(address, out var ip) && IPAddress.IsLoopback(ip));
 
     /// <summary>The port to bind; 0 for any.</summary>
     public static int PortOf(BrokerOptions options) =>

@@ -51,7 +51,7 @@ internal enum RawKind
 /// <summary>Describes node kinds for error messages.</summary>
 internal static class RawKindNames
 {
-    public static string InWords(this RawKind kind) => kind switch
+    public static string Describe(this RawKind kind) => kind switch
     {
         RawKind.Null => "nothing",
         RawKind.Scalar => "a value",

@@ -7,7 +7,7 @@ internal static class SecurityProtocols
     internal static bool IsEncrypted(this ListenerSecurity security) => security is ListenerSecurity.Tls or ListenerSecurity.SaslTls;
 
     /// <summary>True if the listener requires SASL authentication.</summary>
-    internal static bool WantsLogins(this ListenerSecurity security) => security is ListenerSecurity.SaslPlaintext or ListenerSecurity.SaslTls;
+    internal static bool UsesSasl(this ListenerSecurity security) => security is ListenerSecurity.SaslPlaintext or ListenerSecurity.SaslTls;
 
     /// <summary>Returns the Kafka name that clients use in <c>security.protocol</c>.</summary>
     internal static string KafkaName(this ListenerSecurity security) => security switch

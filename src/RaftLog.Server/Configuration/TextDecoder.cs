@@ -11,7 +11,7 @@ namespace RaftLog.Server.Configuration;
 internal static class TextDecoder
 {
     /// <summary>UTF-32 comes before UTF-16, because its little-endian byte order mark starts with UTF-16's.</summary>
-    private static readonly Encoding[] Marked =
+    private static readonly Encoding[] BomEncodings =
     [
         new UTF32Encoding(bigEndian: false, byteOrderMark: true, throwOnInvalidCharacters: true),
         new UTF32Encoding(bigEndian: true, byteOrderMark: true, throwOnInvalidCharacters: true),
@@ -23,26 +23,26 @@ internal static class TextDecoder
     /// <exception cref="UnreadableTextException">The bytes are not valid text. The exception gives the position and the fix.</exception>
     internal static string Decode(ReadOnlySpan<byte> bytes)
     {
-        var text = DecodeWithStrays(bytes);
-        var stray = InvalidUtf8Bytes.IndexIn(text, 0);
-        return stray < 0 ? text : throw InvalidUtf8Bytes.ErrorAt(text, stray);
+        var text = DecodeKeepingInvalidBytes(bytes);
+        var invalidIndex = InvalidUtf8Bytes.IndexIn(text, 0);
+        return invalidIndex < 0 ? text : throw InvalidUtf8Bytes.ErrorAt(text, invalidIndex);
     }
 
     /// <summary>
     /// Like <see cref="Decode"/>, but keeps invalid UTF-8 bytes as <see cref="InvalidUtf8Bytes"/>, for files with ignorable parts such as comments.
     /// </summary>
     /// <exception cref="UnreadableTextException">The file as a whole cannot be decoded.</exception>
-    internal static string DecodeWithStrays(ReadOnlySpan<byte> bytes)
+    internal static string DecodeKeepingInvalidBytes(ReadOnlySpan<byte> bytes)
     {
-        foreach (var encoding in Marked)
+        foreach (var encoding in BomEncodings)
         {
-            if (bytes.StartsWith(encoding.Preamble)) return DecodeMarked(bytes[encoding.Preamble.Length..], encoding);
+            if (bytes.StartsWith(encoding.Preamble)) return DecodeAfterBom(bytes[encoding.Preamble.Length..], encoding);
         }
 
         return DecodeUtf8(bytes.StartsWith(Encoding.UTF8.Preamble) ? bytes[Encoding.UTF8.Preamble.Length..] : bytes);
     }
 
-    private static string DecodeMarked(ReadOnlySpan<byte> bytes, Encoding encoding)
+    private static string DecodeAfterBom(ReadOnlySpan<byte> bytes, Encoding encoding)
     {
         try
         {
@@ -56,7 +56,7 @@ internal static class TextDecoder
 
     private static string DecodeUtf8(ReadOnlySpan<byte> bytes)
     {
-        if (LooksWide(bytes)) throw new UnreadableTextException(1, 1, "every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8");
+        if (LooksLikeUtf16(bytes)) throw new UnreadableTextException(1, 1, "every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8");
         var chars = new char[bytes.Length];
         var length = 0;
         while (true)
@@ -70,7 +70,7 @@ internal static class TextDecoder
     }
 
     /// <summary>Detects UTF-16 by its alternating zero bytes, since ASCII text in UTF-16 is also valid UTF-8.</summary>
-    private static bool LooksWide(ReadOnlySpan<byte> bytes) => bytes.Length >= 4 && (bytes[0] == 0) != (bytes[1] == 0) && (bytes[2] == 0) != (bytes[3] == 0);
+    private static bool LooksLikeUtf16(ReadOnlySpan<byte> bytes) => bytes.Length >= 4 && (bytes[0] == 0) != (bytes[1] == 0) && (bytes[2] == 0) != (bytes[3] == 0);
 }
 
 /// <summary>A file's bytes are not valid in its text encoding.</summary>

@@ -25,7 +25,7 @@ internal abstract class ValueType<T>
 
     public abstract string Format(T value);
 
-    protected static string Refusal(string text, string label) => $"'{text}' is not {label}";
+    protected static string InvalidValueMessage(string text, string label) => $"'{text}' is not {label}";
 }
 
 /// <summary>A whole number between two bounds, both inclusive.</summary>
@@ -43,7 +43,7 @@ internal sealed class WholeNumber(int min, int max = int.MaxValue) : ValueType<i
     public override bool TryParse(string text, out int value, out string problem)
     {
         value = 0;
-        problem = Refusal(text, Label);
+        problem = InvalidValueMessage(text, Label);
         if (!BigInteger.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)) return false;
 
         if (number < min || number > max)
@@ -86,7 +86,7 @@ internal sealed class Size(long min, long max) : ValueType<long>
 
     public override bool TryParse(string text, out long value, out string problem)
     {
-        problem = Units.TryParseSize(text, out value) ? ProblemWith(value) ?? "" : Refusal(text, Label);
+        problem = Units.TryParseSize(text, out value) ? ProblemWith(value) ?? "" : InvalidValueMessage(text, Label);
         return problem.Length == 0;
     }
 
@@ -110,7 +110,7 @@ internal sealed class Duration(TimeSpan min, TimeSpan max) : ValueType<TimeSpan>
     public override bool TryParse(string text, out TimeSpan value, out string problem)
     {
         value = TimeSpan.Zero;
-        problem = Refusal(text, Label);
+        problem = InvalidValueMessage(text, Label);
         if (!Units.TryParseMilliseconds(text, out var milliseconds)) return false;
 
         // Saturate values that overflow a TimeSpan, so that they are reported as out of range.
@@ -134,7 +134,7 @@ internal sealed class TrueOrFalse : ValueType<bool>
 
     public override bool TryParse(string text, out bool value, out string problem)
     {
-        problem = Refusal(text, Label);
+        problem = InvalidValueMessage(text, Label);
         return bool.TryParse(text, out value);
     }
 
@@ -167,7 +167,7 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
         value = default;
         problem = NotSupported.Contains(text, StringComparer.OrdinalIgnoreCase)
             ? $"'{text}' is not supported by this version; it must be {string.Join(" or ", choices.Select(c => c.Word))}"
-            : $"'{text}' is not {Label}{Meant(text)}";
+            : $"'{text}' is not {Label}{SuggestionFor(text)}";
         return false;
     }
 
@@ -175,7 +175,7 @@ internal sealed class OneOf<T>(params (string Word, T Value)[] choices) : ValueT
 
     public override string Format(T value) => choices.First(c => c.Value.Equals(value)).Word;
 
-    private string Meant(string text) =>
+    private string SuggestionFor(string text) =>
         Suggestion.For(text, choices.Select(c => c.Word)) is { } near ? $"; did you mean '{near}'?" : "";
 }
 
@@ -198,7 +198,7 @@ internal sealed class Text(string label, Func<string, bool>? isValid = null) : V
     public override string? ProblemWith(string value)
     {
         if (string.IsNullOrEmpty(value)) return $"needs a value: {label}";
-        return isValid is null || isValid(value) ? null : Refusal(value, label);
+        return isValid is null || isValid(value) ? null : InvalidValueMessage(value, label);
     }
 
     public override string Format(string value) => value;

@@ -11,18 +11,18 @@ internal static class VariableNames
     internal const string Separator = "__";
 
     /// <summary>Reduces a name to lowercase letters and digits, for comparisons that ignore separators.</summary>
-    internal static string Fold(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
+    internal static string Normalize(string name) => string.Concat(name.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
 
     /// <summary>Returns the correct variable for the key that <paramref name="name"/> matches, or null if it matches none.</summary>
-    internal static string? Meant(IReadOnlyList<ConfigKey> root, string name) =>
-        name.StartsWith(Product, StringComparison.OrdinalIgnoreCase) && Find(root, Fold(name[Product.Length..])) is { } key ? Product + key : null;
+    internal static string? FindIntended(IReadOnlyList<ConfigKey> root, string name) =>
+        name.StartsWith(Product, StringComparison.OrdinalIgnoreCase) && Find(root, Normalize(name[Product.Length..])) is { } key ? Product + key : null;
 
-    private static string? Find(IReadOnlyList<ConfigKey> keys, string folded)
+    private static string? Find(IReadOnlyList<ConfigKey> keys, string normalized)
     {
         foreach (var (key, name) in keys.SelectMany(static k => k.AcceptedNames, static (k, n) => (k, n)))
         {
-            var own = Fold(name);
-            if (folded.StartsWith(own, StringComparison.Ordinal) && Below(key, folded[own.Length..]) is { } rest)
+            var own = Normalize(name);
+            if (normalized.StartsWith(own, StringComparison.Ordinal) && FindSuffix(key, normalized[own.Length..]) is { } rest)
             {
                 return Separator + name.ToUpperInvariant() + rest;
             }
@@ -32,19 +32,19 @@ internal static class VariableNames
     }
 
     /// <summary>Returns the part of the correct variable name after <paramref name="key"/>, or null if no descendant key matches.</summary>
-    private static string? Below(ConfigKey key, string folded)
+    private static string? FindSuffix(ConfigKey key, string normalized)
     {
         switch (key)
         {
-            case { Shape: KeyShape.Value or KeyShape.Words or KeyShape.List } when folded.Length == 0:
+            case { Shape: KeyShape.Value or KeyShape.Words or KeyShape.List } when normalized.Length == 0:
                 return "";
             case { Shape: KeyShape.Section }:
-                return Find(key.Children, folded);
+                return Find(key.Children, normalized);
             case { Shape: KeyShape.List }:
-                var index = string.Concat(folded.TakeWhile(char.IsAsciiDigit));
-                return index.Length > 0 && Find(key.Children, folded[index.Length..]) is { } rest ? Separator + index + rest : null;
+                var index = string.Concat(normalized.TakeWhile(char.IsAsciiDigit));
+                return index.Length > 0 && Find(key.Children, normalized[index.Length..]) is { } rest ? Separator + index + rest : null;
             case KafkaConfigsKey configs:
-                var config = configs.ConfigNames.FirstOrDefault(c => Fold(c) == folded);
+                var config = configs.ConfigNames.FirstOrDefault(c => Normalize(c) == normalized);
                 return config is null ? null : Separator + config.ToUpper(CultureInfo.InvariantCulture).Replace('.', '_');
             default:
                 return null;

@@ -10,7 +10,7 @@ internal static class WhiteSpace
     /// <summary>
     /// Replaces leading tabs with spaces on comment lines and blank lines. YAML allows tabs there, but YamlDotNet does not. Positions are preserved.
     /// </summary>
-    internal static string WithoutHarmless(string yaml)
+    internal static string ReplaceHarmlessTabs(string yaml)
     {
         if (!yaml.Contains('\t')) return yaml;
         var text = yaml.ToCharArray();

@@ -27,7 +27,7 @@ internal sealed class YamlReader
     private YamlReader(string fileName, string text, ConfigErrors errors)
     {
         _fileName = fileName;
-        _text = WhiteSpace.WithoutHarmless(text);
+        _text = WhiteSpace.ReplaceHarmlessTabs(text);
         _errors = errors;
         _parser = new Parser(new StringReader(_text));
     }
@@ -81,7 +81,7 @@ internal sealed class YamlReader
         else
         {
             var node = ReadNode(At(_parser.Current?.Start ?? Mark.Empty), "", depth: 1);
-            if (node.Kind != RawKind.Null) _errors.Add(node.Origin, "", $"the file must be a mapping of keys, not {node.Kind.InWords()}");
+            if (node.Kind != RawKind.Null) _errors.Add(node.Origin, "", $"the file must be a mapping of keys, not {node.Kind.Describe()}");
         }
 
         _parser.Consume<DocumentEnd>();
@@ -165,7 +165,7 @@ internal sealed class YamlReader
     {
         foreach (var section in merged.Kind == RawKind.List ? merged.Items.Values : (IEnumerable<RawNode>)[merged])
         {
-            if (section.Kind != RawKind.Mapping) _errors.Add(section.Origin, path, $"can only merge a section (<<: *name), but found {section.Kind.InWords()}");
+            if (section.Kind != RawKind.Mapping) _errors.Add(section.Origin, path, $"can only merge a section (<<: *name), but found {section.Kind.Describe()}");
             foreach (var (name, child) in section.Children) mapping.Children.TryAdd(name, child);
         }
     }

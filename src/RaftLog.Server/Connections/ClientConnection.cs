@@ -30,7 +30,7 @@ internal sealed class ClientConnection
     private readonly PipeReader _input;
     private readonly FrameCollector _frames;
     private readonly PipeWriter _output;
-    private readonly ResponseQueue _answers;
+    private readonly ResponseQueue _responses;
     private readonly IValidatedPeerCertificate? _certificate;
     private long _lastActivityTimestamp;
     private long _frameStartedTimestamp;
@@ -39,7 +39,7 @@ internal sealed class ClientConnection
     private (long FlushStarted, long SentBytes, long SeenAt) _sendProgress;
     private int _frameBytes;
     private int _frameChargedBytes;
-    private int _end = -1;
+    private int _closeReason = -1;
     private volatile bool _awaitsMemory;
 
     internal ClientConnection(ConnectionContext transport, ClientIdentity client, ConnectionServices services)
@@ -49,7 +49,7 @@ internal sealed class ClientConnection
         _input = transport.Transport.Input;
         _frames = new FrameCollector(services.Payloads, services.Options.RequestBytesMax);
         _output = services.Writers.WriterOf(transport);
-        _answers = new ResponseQueue(_output, services, this);
+        _responses = new ResponseQueue(_output, services, this);
         _certificate = transport.Features.Get<IValidatedPeerCertificate>();
         Client = client;
         _lastActivityTimestamp = services.Time.GetTimestamp();
@@ -59,31 +59,31 @@ internal sealed class ClientConnection
     internal ClientIdentity Client { get; }
 
     /// <summary>The number of requests read whose responses are not yet written.</summary>
-    internal int InFlight => _answers.InFlight;
+    internal int InFlight => _responses.InFlight;
 
     /// <summary>Serves the connection until it closes, and returns the close reason.</summary>
     internal async Task<ConnectionCloseReason> RunAsync()
     {
         // A disconnected client must not hold its connection slot until its throttle time expires.
-        using var closed = _transport.ConnectionClosed.UnsafeRegister(static state => ((ClientConnection)state!)._answers.EndMutes(), this);
+        using var closed = _transport.ConnectionClosed.UnsafeRegister(static state => ((ClientConnection)state!)._responses.DisableMuting(), this);
         try
         {
             await ReadAsync();
 
             // Finish the requests already read: the client may only have half-closed the connection.
-            Note(ConnectionCloseReason.ByClient);
-            _answers.Hurry();
-            await _answers.WaitUntilEmptyAsync();
+            SetCloseReason(ConnectionCloseReason.ByClient);
+            _responses.CompleteEarly();
+            await _responses.WaitUntilEmptyAsync();
         }
         catch (Exception e) when (e is IOException or ConnectionAbortedException or OperationCanceledException)
         {
-            Note(ConnectionCloseReason.ByClient);
+            SetCloseReason(ConnectionCloseReason.ByClient);
         }
 #pragma warning disable CA1031 // Exception boundary: any failure closes only this connection.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Note(ConnectionCloseReason.OwnFault);
+            SetCloseReason(ConnectionCloseReason.OwnFault);
             Log.ConnectionFailed(_services.Logger, Client, e);
         }
 
@@ -94,9 +94,9 @@ internal sealed class ClientConnection
     /// <summary>Stops reading. Responses that are ready are still sent.</summary>
     internal void End(ConnectionCloseReason reason)
     {
-        Note(reason);
+        SetCloseReason(reason);
         _input.CancelPendingRead();
-        _answers.EndMutes();
+        _responses.DisableMuting();
     }
 
     /// <summary>Returns the memory of a dispatched request. Any thread.</summary>
@@ -107,13 +107,13 @@ internal sealed class ClientConnection
     }
 
     /// <summary>Unmutes the connection, even if the client is over a quota.</summary>
-    internal void EndMute() => _answers.EndMute();
+    internal void Unmute() => _responses.Unmute();
 
     /// <summary>Aborts the connection.</summary>
     internal void Abort(ConnectionCloseReason reason)
     {
-        Note(reason);
-        _answers.Close();
+        SetCloseReason(reason);
+        _responses.Close();
         _transport.Abort();
     }
 
@@ -121,7 +121,7 @@ internal sealed class ClientConnection
     internal void Drain()
     {
         End(ConnectionCloseReason.Drained);
-        _answers.Hurry();
+        _responses.CompleteEarly();
     }
 
     /// <summary>Aborts the connection if the client certificate has been revoked. Thread-safe.</summary>
@@ -137,18 +137,18 @@ internal sealed class ClientConnection
     {
         var options = _services.Options;
         var frameStarted = Interlocked.Read(ref _frameStartedTimestamp);
-        if (Client.Login is { } login && login.Pending > options.LoginTimeout) TimeOut("authentication timeout");
-        else if (_answers.UnreadSince is { } since)
+        if (Client.Sasl is { } authenticator && authenticator.UnauthenticatedTime > options.AuthenticationTimeout) TimeOut("authentication timeout");
+        else if (_responses.UnreadSince is { } since)
         {
-            if (HasPassed(since, options.UnreadAnswerTimeout)) TimeOut("timeout waiting for the client to read a response");
+            if (HasPassed(since, options.UnreadResponseTimeout)) TimeOut("timeout waiting for the client to read a response");
         }
         else if (frameStarted != None)
         {
             var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
-            if (!_answers.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("timeout waiting for the rest of a request");
+            if (!_responses.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("timeout waiting for the rest of a request");
             else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) Log.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
         }
-        else if (_answers.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _answers.LastHeldUpTimestamp), options.IdleTimeout))
+        else if (_responses.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp), options.IdleTimeout))
         {
             // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
             Log.ConnectionTimedOut(_services.Logger, Client, "idle timeout");
@@ -160,7 +160,7 @@ internal sealed class ClientConnection
     /// <param name="isMemoryNeeded">False to only track the client's progress.</param>
     internal void CloseIfStalled(bool isMemoryNeeded)
     {
-        if (_answers.UnreadSince is not { } since) return;
+        if (_responses.UnreadSince is not { } since) return;
         var sent = (_output as GatheringWriter)?.SentBytes ?? 0;
         if ((_sendProgress.FlushStarted, _sendProgress.SentBytes) != (since, sent)) _sendProgress = (since, sent, _services.Time.GetTimestamp());
         var allowed = TimeSpan.FromSeconds((double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin);
@@ -169,87 +169,87 @@ internal sealed class ClientConnection
         Abort(ConnectionCloseReason.StalledReader);
     }
 
-    private ConnectionCloseReason? Reason => Volatile.Read(ref _end) is var end and >= 0 ? (ConnectionCloseReason)end : null;
+    private ConnectionCloseReason? Reason => Volatile.Read(ref _closeReason) is var end and >= 0 ? (ConnectionCloseReason)end : null;
 
-    private bool IsBeforeLogin => Client.Login is { IsLoggedIn: false };
+    private bool IsUnauthenticated => Client.Sasl is { IsAuthenticated: false };
 
-    private int RequestBytesMax => IsBeforeLogin ? _services.Options.LoginRequestBytesMax : _services.Options.RequestBytesMax;
+    private int RequestBytesMax => IsUnauthenticated ? _services.Options.UnauthenticatedRequestBytesMax : _services.Options.RequestBytesMax;
 
     private async Task ReadAsync()
     {
-        var turn = new ThreadTurn();
+        var turn = new ThreadTimeSlice();
         while (Reason is null)
         {
             var result = await _input.ReadAsync();
             var buffer = result.Buffer;
             var arrived = buffer.Length;
-            var taken = Reason is null ? TakeFrames(ref buffer) : FrameDispatchResult.Refused;
+            var taken = Reason is null ? DispatchFrames(ref buffer) : FrameDispatchResult.Rejected;
 
             // If the queue is full, leave the remaining bytes unexamined so that the next read returns them without waiting for more data.
             _input.AdvanceTo(buffer.Start, taken == FrameDispatchResult.UntilFull ? buffer.Start : buffer.End);
-            if (taken == FrameDispatchResult.Refused || (taken == FrameDispatchResult.All && result.IsCompleted)) break;
-            if (taken == FrameDispatchResult.UntilFull) await WaitForRoomAsync();
+            if (taken == FrameDispatchResult.Rejected || (taken == FrameDispatchResult.All && result.IsCompleted)) break;
+            if (taken == FrameDispatchResult.UntilFull) await WaitForCapacityAsync();
             else await PrepareAsync();
-            await turn.WorkedOnAsync(arrived - buffer.Length);
+            await turn.YieldIfDueAsync(arrived - buffer.Length);
         }
     }
 
     /// <summary>Dispatches the complete frames in the buffer until the response queue is full.</summary>
-    private FrameDispatchResult TakeFrames(ref ReadOnlySequence<byte> buffer)
+    private FrameDispatchResult DispatchFrames(ref ReadOnlySequence<byte> buffer)
     {
-        var isHeld = _answers.TryHold();
+        var isHeld = _responses.TryHold();
         try
         {
             // With an empty buffer, wait on the socket even if the queue is full: it may have room by the time the next request arrives.
-            while (buffer.IsEmpty || !_answers.IsFull)
+            while (buffer.IsEmpty || !_responses.IsFull)
             {
                 _frames.ContentBytesMax = RequestBytesMax;
                 var status = _frames.TryRead(ref buffer, out var frame, out var contentBytes);
-                if (status != FrameStatus.Done && ForeignStart(buffer) is { } foreign)
+                if (status != FrameStatus.Done && DetectForeignProtocol(buffer) is { } foreign)
                 {
-                    Refuse(ProtocolViolation.Foreign(foreign, Client));
-                    return FrameDispatchResult.Refused;
+                    Reject(ProtocolViolation.Foreign(foreign, Client));
+                    return FrameDispatchResult.Rejected;
                 }
 
                 if (status == FrameStatus.InvalidLength)
                 {
-                    Refuse(ProtocolViolation.Length(contentBytes, RequestBytesMax, IsBeforeLogin));
-                    return FrameDispatchResult.Refused;
+                    Reject(ProtocolViolation.Length(contentBytes, RequestBytesMax, IsUnauthenticated));
+                    return FrameDispatchResult.Rejected;
                 }
 
                 if (status == FrameStatus.NeedMoreData)
                 {
-                    if (contentBytes >= 0 || !buffer.IsEmpty) NoteIncomplete(contentBytes);
+                    if (contentBytes >= 0 || !buffer.IsEmpty) RecordPartialFrame(contentBytes);
                     return FrameDispatchResult.All;
                 }
 
-                if (!TakeFrame(frame)) return FrameDispatchResult.Refused;
+                if (!DispatchFrame(frame)) return FrameDispatchResult.Rejected;
             }
 
             return FrameDispatchResult.UntilFull;
         }
         finally
         {
-            if (isHeld) _answers.Release();
+            if (isHeld) _responses.Release();
         }
     }
 
-    private async Task WaitForRoomAsync()
+    private async Task WaitForCapacityAsync()
     {
-        await _answers.WaitForRoomAsync();
+        await _responses.WaitForCapacityAsync();
         RestartFrameClock();
     }
 
-    private bool TakeFrame(ContiguousFrame received)
+    private bool DispatchFrame(ContiguousFrame received)
     {
         using var frame = received;
-        if (IsBeforeLogin && Interlocked.Read(ref _requestsRead) >= _services.Options.LoginRequestsMax)
+        if (IsUnauthenticated && Interlocked.Read(ref _requestsRead) >= _services.Options.UnauthenticatedRequestsMax)
         {
-            Refuse(ProtocolViolation.TooManyBeforeLogin(_services.Options.LoginRequestsMax));
+            Reject(ProtocolViolation.TooManyBeforeAuthentication(_services.Options.UnauthenticatedRequestsMax));
             return false;
         }
 
-        var charged = IsBeforeLogin ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
+        var charged = IsUnauthenticated ? 0 : Math.Max(_frameChargedBytes, frame.Memory.Length);
         // A complete frame is already in memory, so charge it even if that exceeds the budget. The next read then waits.
         if (charged > _frameChargedBytes) _services.RequestMemory.Take(charged - _frameChargedBytes);
         _frameChargedBytes = 0;
@@ -257,13 +257,13 @@ internal sealed class ClientConnection
         Interlocked.Exchange(ref _frameStartedTimestamp, None);
         Interlocked.Exchange(ref _lastActivityTimestamp, _services.Time.GetTimestamp());
         Interlocked.Increment(ref _requestsRead);
-        var problem = RequestDispatcher.Dispatch(_services, this, _answers, frame, charged);
+        var problem = RequestDispatcher.Dispatch(_services, this, _responses, frame, charged);
         if (problem is null) return true;
-        Refuse(problem);
+        Reject(problem);
         return false;
     }
 
-    private void NoteIncomplete(int contentBytes)
+    private void RecordPartialFrame(int contentBytes)
     {
         Volatile.Write(ref _frameBytes, Math.Max(contentBytes, 0));
         Interlocked.CompareExchange(ref _frameStartedTimestamp, _services.Time.GetTimestamp(), None);
@@ -273,7 +273,7 @@ internal sealed class ClientConnection
     private Task PrepareAsync()
     {
         // Unauthenticated clients must not consume the shared budget. Their connections and requests have separate limits.
-        if (IsBeforeLogin) return Task.CompletedTask;
+        if (IsUnauthenticated) return Task.CompletedTask;
         var wanted = _frames.WantedBytes;
         var more = Math.Max(wanted - _frameChargedBytes, 0);
         var mayContinue = _frameChargedBytes > 0 || !_services.RequestMemory.IsExceeded;
@@ -316,7 +316,7 @@ internal sealed class ClientConnection
     }
 
     /// <summary>Identifies a non-Kafka protocol from the connection's first bytes, which would otherwise parse as an absurd frame length.</summary>
-    private string? ForeignStart(in ReadOnlySequence<byte> buffer)
+    private string? DetectForeignProtocol(in ReadOnlySequence<byte> buffer)
     {
         if (Interlocked.Read(ref _requestsRead) > 0 || buffer.Length < FrameReader.PrefixBytes) return null;
         Span<byte> start = stackalloc byte[FrameReader.PrefixBytes];
@@ -324,9 +324,9 @@ internal sealed class ClientConnection
         return ForeignProtocol.Recognise(start);
     }
 
-    private void Refuse(ProtocolViolation problem)
+    private void Reject(ProtocolViolation problem)
     {
-        Note(ConnectionCloseReason.Protocol);
+        SetCloseReason(ConnectionCloseReason.Protocol);
         Log.ProtocolViolated(_services.Logger, Client, Client.Listener, problem);
     }
 
@@ -338,12 +338,12 @@ internal sealed class ClientConnection
 
     private bool HasPassed(long since, TimeSpan allowed) => _services.Time.GetElapsedTime(since) > allowed;
 
-    private void Note(ConnectionCloseReason reason) => Interlocked.CompareExchange(ref _end, (int)reason, -1);
+    private void SetCloseReason(ConnectionCloseReason reason) => Interlocked.CompareExchange(ref _closeReason, (int)reason, -1);
 
     private async Task CloseAsync()
     {
-        _answers.Close();
-        await _answers.WaitUntilIdleAsync();
+        _responses.Close();
+        await _responses.WaitUntilIdleAsync();
         if (_frameChargedBytes > 0) _services.RequestMemory.Return(this, _frameChargedBytes);
         _frames.Abandon();
         await _input.CompleteAsync();
@@ -359,6 +359,6 @@ internal sealed class ClientConnection
         UntilFull,
 
         /// <summary>The connection is closing.</summary>
-        Refused,
+        Rejected,
     }
 }

@@ -31,7 +31,7 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     internal string Principal { get; set; } = Anonymous;
 
     /// <summary>The SASL state, or null on a listener without SASL.</summary>
-    internal SaslAuthenticator? Login { get; set; }
+    internal SaslAuthenticator? Sasl { get; set; }
 
     /// <summary>Cached authorization results; null until the first check.</summary>
     internal AuthorizationCache? AuthorizationCache { get; set; }
@@ -56,7 +56,7 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     {
         get
         {
-            if (Login is { IsLoggedIn: false }) return address.Address.ToString();
+            if (Sasl is { IsAuthenticated: false }) return address.Address.ToString();
             var id = Id ?? "";
             var digit = id.AsSpan().IndexOfAnyInRange('0', '9');
             return $"{address.Address} {(digit < 0 ? id : id[..digit])} {Software?.Name} {Software?.Version}";
@@ -67,7 +67,7 @@ internal sealed class ClientIdentity(string listener, IPEndPoint address) : IRep
     internal static IPAddress NormalizeAddress(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 
     /// <summary>Records the first non-empty client id.</summary>
-    internal void NoteId(string? clientId)
+    internal void RecordClientId(string? clientId)
     {
         if (Id is null && !string.IsNullOrEmpty(clientId)) Id = LoggedId.Of(clientId);
     }

@@ -57,16 +57,16 @@ internal sealed record ConnectionOptions
     /// The time that a client may leave a response unread. Matches the idle timeout, because a healthy consumer may process records for minutes
     /// without reading.
     /// </summary>
-    public TimeSpan UnreadAnswerTimeout { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan UnreadResponseTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The time allowed for SASL authentication, so that unauthenticated connections do not stay open.</summary>
-    public TimeSpan LoginTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan AuthenticationTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The maximum size of a request or SASL token before authentication.</summary>
-    public int LoginRequestBytesMax { get; init; } = 64 << 10;
+    public int UnauthenticatedRequestBytesMax { get; init; } = 64 << 10;
 
     /// <summary>The maximum number of requests before authentication. A client needs at most five.</summary>
-    public int LoginRequestsMax { get; init; } = 16;
+    public int UnauthenticatedRequestsMax { get; init; } = 16;
 
     /// <summary>
     /// The maximum number of connections in a TLS handshake or SASL exchange. Their requests do not count against

@@ -58,8 +58,8 @@ internal sealed class ConnectionRegistry : IDisposable
     }
 
     /// <summary>Stops reading from all connections and closes each when its in-flight requests finish. Long polls complete immediately.</summary>
-    /// <param name="cutOff">Aborts the remaining connections when cancelled.</param>
-    internal async Task DrainAsync(CancellationToken cutOff)
+    /// <param name="deadline">Aborts the remaining connections when cancelled.</param>
+    internal async Task DrainAsync(CancellationToken deadline)
     {
         Task empty;
         lock (_lock)
@@ -73,7 +73,7 @@ internal sealed class ConnectionRegistry : IDisposable
         foreach (var connection in Snapshot()) connection.Drain();
         try
         {
-            await empty.WaitAsync(cutOff);
+            await empty.WaitAsync(deadline);
         }
         catch (OperationCanceledException)
         {
@@ -84,9 +84,9 @@ internal sealed class ConnectionRegistry : IDisposable
     }
 
     /// <summary>Unmutes all throttled clients, because the quotas have changed.</summary>
-    internal void EndMutes()
+    internal void UnmuteAll()
     {
-        foreach (var connection in Snapshot()) connection.EndMute();
+        foreach (var connection in Snapshot()) connection.Unmute();
     }
 
     /// <summary>Aborts all connections, simulating a network failure.</summary>

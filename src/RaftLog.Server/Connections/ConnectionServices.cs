@@ -69,7 +69,7 @@ internal sealed class ConnectionServices
     internal IRequestFaults? Faults { get; init; }
 
     /// <summary>Shared SASL services; null if no listener uses SASL.</summary>
-    internal AuthenticationServices? Logins { get; init; }
+    internal AuthenticationServices? Authentication { get; init; }
 
     /// <summary>The audit log; null if disabled.</summary>
     internal AuditTrail? Audit { get; init; }

@@ -7,11 +7,11 @@ namespace RaftLog.Server.Connections;
 internal interface IClientTls
 {
     /// <summary>Returns the handshake options for a new connection.</summary>
-    /// <param name="refuse">Receives the reason if the client is rejected for lacking a trusted certificate.</param>
-    /// <param name="believe">Receives the accepted client certificate, which is then rechecked every second while the connection is open.</param>
-    SslServerAuthenticationOptions ForAccepting(Action<ProtocolViolation> refuse, Action<IValidatedPeerCertificate> believe);
+    /// <param name="onRejected">Receives the reason if the client is rejected for lacking a trusted certificate.</param>
+    /// <param name="onValidated">Receives the accepted client certificate, which is then rechecked every second while the connection is open.</param>
+    SslServerAuthenticationOptions CreateServerOptions(Action<ProtocolViolation> onRejected, Action<IValidatedPeerCertificate> onValidated);
 
     /// <summary>Returns the client's principal in Kafka's format.</summary>
-    /// <param name="certificate">The client certificate validated by <see cref="ForAccepting"/>, or null if there is none.</param>
+    /// <param name="certificate">The client certificate validated by <see cref="CreateServerOptions"/>, or null if there is none.</param>
     string PrincipalOf(X509Certificate2? certificate);
 }

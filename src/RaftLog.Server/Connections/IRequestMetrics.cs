@@ -9,22 +9,22 @@ internal interface IRequestMetrics
     void ConnectionOpened(string listener);
 
     /// <summary>A connection was rejected; <paramref name="limit"/> names the option that it exceeded.</summary>
-    void ConnectionRefused(string listener, string limit);
+    void ConnectionRejected(string listener, string limit);
 
     /// <summary>An accepted connection closed.</summary>
     void ConnectionClosed(string listener, ConnectionCloseReason end);
 
     /// <summary>A connection reported its client library (KIP-511).</summary>
-    void SoftwareSeen(string name, string version);
+    void SoftwareConnected(string name, string version);
 
     /// <summary>A connection that had reported its client library closed.</summary>
-    void SoftwareGone(string name, string version);
+    void SoftwareDisconnected(string name, string version);
 
     /// <summary>A response was written, or an acks=0 produce completed.</summary>
     /// <param name="api">The API.</param>
     /// <param name="error">The first error in the response.</param>
     /// <param name="times">The latency breakdown.</param>
-    void RequestAnswered(ApiKey api, ErrorCode error, in RequestTimes times);
+    void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times);
 
     /// <summary>A quota muted a client, or delayed a new connection, for an additional <c>pause</c>.</summary>
     void Throttled(string quota, TimeSpan pause);

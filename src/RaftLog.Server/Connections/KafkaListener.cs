@@ -13,8 +13,8 @@ namespace RaftLog.Server.Connections;
 /// <param name="name">The listener's name, as in <c>listeners</c>.</param>
 /// <param name="services">The services shared by all connections.</param>
 /// <param name="tls">The TLS settings; null for a listener without TLS.</param>
-/// <param name="logins">The SASL settings; null for a listener without SASL.</param>
-internal sealed class KafkaListener(string name, ConnectionServices services, IClientTls? tls = null, SaslListenerSettings? logins = null) : ConnectionHandler
+/// <param name="sasl">The SASL settings; null for a listener without SASL.</param>
+internal sealed class KafkaListener(string name, ConnectionServices services, IClientTls? tls = null, SaslListenerSettings? sasl = null) : ConnectionHandler
 {
     private static readonly IPEndPoint Unknown = new(IPAddress.None, 0);
 
@@ -24,33 +24,33 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         var address = connection.RemoteEndPoint as IPEndPoint ?? Unknown;
         if (services.Limiter.Enter(address.Address) is { } limit)
         {
-            Refuse(connection, address, limit);
+            Reject(connection, address, limit);
             return;
         }
 
         services.Metrics.ConnectionOpened(name);
         Log.ConnectionOpened(services.Logger, address, name);
-        var end = ConnectionCloseReason.OwnFault;
+        var closeReason = ConnectionCloseReason.OwnFault;
         LinkedListNode<ConnectionContext>? pending = null;
         try
         {
             if (services.Quotas.AreSet && !await AdmitAsync(connection, address))
             {
-                end = ConnectionCloseReason.ByClient;
+                closeReason = ConnectionCloseReason.ByClient;
                 return;
             }
 
             var client = new ClientIdentity(name, address) { Security = Security };
             if (Security != ListenerSecurity.Plaintext) pending = AddUnauthenticated(connection);
-            end = tls is null ? await ServeAsync(connection, client, pending) : await SecureAsync(connection, client, tls, pending);
+            closeReason = tls is null ? await ServeAsync(connection, client, pending) : await SecureAsync(connection, client, tls, pending);
         }
         finally
         {
             // Free the connection's slots before metrics and logs report it as closed.
             services.Unauthenticated.Remove(pending);
             services.Limiter.Leave(address.Address);
-            services.Metrics.ConnectionClosed(name, end);
-            Log.ConnectionClosed(services.Logger, address, end);
+            services.Metrics.ConnectionClosed(name, closeReason);
+            Log.ConnectionClosed(services.Logger, address, closeReason);
         }
     }
 
@@ -58,11 +58,11 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
     private async Task<bool> AdmitAsync(ConnectionContext connection, IPEndPoint address)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, stopping);
+        using var closed = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, stopping);
         try
         {
-            if (await services.Quotas.AdmitAsync(address.Address, services.Options.HandshakeTimeout, gone.Token) is not { } limit) return true;
-            Refuse(connection, address, limit);
+            if (await services.Quotas.AdmitAsync(address.Address, services.Options.HandshakeTimeout, closed.Token) is not { } limit) return true;
+            Reject(connection, address, limit);
             return false;
         }
         catch (OperationCanceledException)
@@ -75,13 +75,13 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
     {
         var entry = services.Unauthenticated.Add(connection, out var oldest);
         if (oldest is null) return entry;
-        services.Metrics.ConnectionRefused(name, UnauthenticatedConnections.Limit);
+        services.Metrics.ConnectionRejected(name, UnauthenticatedConnections.Limit);
         Log.OldestUnauthenticatedClosed(services.Logger, oldest.RemoteEndPoint, services.Options.UnauthenticatedConnectionsMax);
         oldest.Abort();
         return entry;
     }
 
-    private ListenerSecurity Security => (tls, logins) switch
+    private ListenerSecurity Security => (tls, sasl) switch
     {
         (null, null) => ListenerSecurity.Plaintext,
         (_, null) => ListenerSecurity.Tls,
@@ -89,29 +89,29 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         _ => ListenerSecurity.SaslTls,
     };
 
-    private async Task<ConnectionCloseReason> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls shown, LinkedListNode<ConnectionContext>? pending)
+    private async Task<ConnectionCloseReason> SecureAsync(ConnectionContext connection, ClientIdentity client, IClientTls listenerTls, LinkedListNode<ConnectionContext>? pending)
     {
-        var (secured, end) = await new TlsHandshaker(shown, services).EnterAsync(connection, client);
-        if (secured is null) return end;
+        var (secured, closeReason) = await new TlsHandshaker(listenerTls, services).HandshakeAsync(connection, client);
+        if (secured is null) return closeReason;
         await using (secured)
         {
             connection.Transport = secured;
-            var known = new ClientIdentity(name, client.Address) { Security = client.Security, Principal = shown.PrincipalOf(secured.ClientCertificate) };
-            if (known.Principal != ClientIdentity.Anonymous) services.Audit?.LoggedIn(known, "certificate");
+            var known = new ClientIdentity(name, client.Address) { Security = client.Security, Principal = listenerTls.PrincipalOf(secured.ClientCertificate) };
+            if (known.Principal != ClientIdentity.Anonymous) services.Audit?.Authenticated(known, "certificate");
             return await ServeAsync(connection, known, pending);
         }
     }
 
     private async Task<ConnectionCloseReason> ServeAsync(ConnectionContext transport, ClientIdentity client, LinkedListNode<ConnectionContext>? pending)
     {
-        if (logins is null)
+        if (sasl is null)
         {
             services.Unauthenticated.Remove(pending);
         }
         else
         {
-            var shared = services.Logins ?? throw new InvalidOperationException("A SASL listener requires authentication services.");
-            client.Login = new SaslAuthenticator(shared, logins, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
+            var shared = services.Authentication ?? throw new InvalidOperationException("A SASL listener requires authentication services.");
+            client.Sasl = new SaslAuthenticator(shared, sasl, client, transport.ConnectionClosed) { Succeeded = () => services.Unauthenticated.Remove(pending) };
         }
 
         var connection = new ClientConnection(transport, client, services);
@@ -127,13 +127,13 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         finally
         {
             services.Connections.Remove(connection);
-            if (client.Software is { } software) services.Metrics.SoftwareGone(software.Name, software.Version);
+            if (client.Software is { } software) services.Metrics.SoftwareDisconnected(software.Name, software.Version);
         }
     }
 
-    private void Refuse(ConnectionContext connection, IPEndPoint address, (string Name, int Allowed) limit)
+    private void Reject(ConnectionContext connection, IPEndPoint address, (string Name, int Allowed) limit)
     {
-        services.Metrics.ConnectionRefused(name, limit.Name);
+        services.Metrics.ConnectionRejected(name, limit.Name);
         Log.ConnectionRefused(services.Logger, address, name, limit.Name, limit.Allowed);
         connection.Abort();
     }

@@ -13,8 +13,8 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     private readonly Lock _lock = new();
     private ITimer? _timer;
     private long _endTimestamp;
-    private bool _isOn;
-    private bool _isOver;
+    private bool _isMuted;
+    private bool _isDisabled;
 
     /// <summary>The end of the current or last mute, on the broker's monotonic clock.</summary>
     internal long EndTimestamp => Interlocked.Read(ref _endTimestamp);
@@ -25,15 +25,15 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     {
         lock (_lock)
         {
-            if (_isOver) return TimeSpan.Zero;
+            if (_isDisabled) return TimeSpan.Zero;
             var now = time.GetTimestamp();
-            var left = _isOn ? time.GetElapsedTime(now, _endTimestamp) : TimeSpan.Zero;
+            var left = _isMuted ? time.GetElapsedTime(now, _endTimestamp) : TimeSpan.Zero;
             if (duration <= left) return TimeSpan.Zero;
             Interlocked.Exchange(ref _endTimestamp, now + (long)(duration.TotalSeconds * time.TimestampFrequency));
             _timer ??= time.CreateTimer(static state => ((Mute)state!).Expire(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             _timer.Change(duration, Timeout.InfiniteTimeSpan);
-            if (!_isOn) queue.PauseReading(true);
-            _isOn = true;
+            if (!_isMuted) queue.PauseReading(true);
+            _isMuted = true;
             return duration - left;
         }
     }
@@ -43,8 +43,8 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_isOn) return;
-            _isOn = false;
+            if (!_isMuted) return;
+            _isMuted = false;
             _timer?.Dispose();
             _timer = null;
             Interlocked.Exchange(ref _endTimestamp, time.GetTimestamp());
@@ -53,14 +53,14 @@ internal sealed class Mute(ResponseQueue queue, TimeProvider time)
     }
 
     /// <summary>Unmutes permanently. A pending timer would keep a closing connection in memory and leave its last requests unread.</summary>
-    internal void EndForGood()
+    internal void Disable()
     {
-        lock (_lock) _isOver = true;
+        lock (_lock) _isDisabled = true;
         End();
     }
 
     /// <summary>Sets the remaining throttle time on a response.</summary>
-    internal void Tell(IWireMessage response)
+    internal void SetThrottleTime(IWireMessage response)
     {
         var left = time.GetElapsedTime(time.GetTimestamp(), EndTimestamp);
         if (left <= TimeSpan.Zero || response is not IThrottledResponse throttled) return;

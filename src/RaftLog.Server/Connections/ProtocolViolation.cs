@@ -30,22 +30,22 @@ internal sealed record ProtocolViolation(string What, string Detail = "") : IRep
         : Plaintext(client));
 
     /// <summary>A frame with an invalid or excessive length.</summary>
-    internal static ProtocolViolation Length(int bytes, int bytesMax, bool isBeforeLogin) => bytes <= 0
+    internal static ProtocolViolation Length(int bytes, int bytesMax, bool isUnauthenticated) => bytes <= 0
         ? new("data that is not the Kafka protocol", $": a request of {bytes} bytes")
-        : isBeforeLogin ? new("a request that is too large before authentication", $": {bytes} bytes, and at most {bytesMax} are accepted")
+        : isUnauthenticated ? new("a request that is too large before authentication", $": {bytes} bytes, and at most {bytesMax} are accepted")
         : new("a request that is too large", $": {bytes} bytes, and at most {bytesMax} are accepted (network.requestBytesMax)");
 
     /// <summary>A request from an unauthenticated client on a SASL listener.</summary>
-    internal static ProtocolViolation BeforeLogin(ApiKey api, ClientIdentity client) => new($"a {api} request before authentication", "; this listener requires SASL" + Advice(client));
+    internal static ProtocolViolation BeforeAuthentication(ApiKey api, ClientIdentity client) => new($"a {api} request before authentication", "; this listener requires SASL" + Advice(client));
 
     /// <summary>More requests than any authentication needs.</summary>
-    internal static ProtocolViolation TooManyBeforeLogin(int countMax) => new($"more than {countMax} requests without authenticating");
+    internal static ProtocolViolation TooManyBeforeAuthentication(int countMax) => new($"more than {countMax} requests without authenticating");
 
     /// <summary>A request after failed authentication.</summary>
-    internal static ProtocolViolation AfterFailedLogin(ApiKey api) => new($"a {api} request after failed authentication");
+    internal static ProtocolViolation AfterFailedAuthentication(ApiKey api) => new($"a {api} request after failed authentication");
 
     /// <summary>A request from a client that did not re-authenticate before its session expired.</summary>
-    internal static ProtocolViolation SessionOver(ApiKey api) => new($"a {api} request after its SASL session expired", " (the lifetime of its token, or sasl.sessionLifetime of the listener)");
+    internal static ProtocolViolation SessionExpired(ApiKey api) => new($"a {api} request after its SASL session expired", " (the lifetime of its token, or sasl.sessionLifetime of the listener)");
 
     /// <summary>An unsupported API version.</summary>
     internal static ProtocolViolation Version(ApiKey api, short version)

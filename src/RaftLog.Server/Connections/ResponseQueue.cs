@@ -35,7 +35,7 @@ internal sealed class ResponseQueue : IResponseQueue
     private int _exclusive;
     private int _pauses;
     private long _retainedBytes;
-    private long _lastAnsweredTimestamp;
+    private long _lastCompletedTimestamp;
     private long _flushStartedTimestamp;
     private long _flushBufferedBytes;
     private Mute? _mute;
@@ -99,14 +99,14 @@ internal sealed class ResponseQueue : IResponseQueue
     /// <inheritdoc/>
     public TimeSpan Mute(TimeSpan duration)
     {
-        return MakeMute().Extend(duration);
+        return GetOrCreateMute().Extend(duration);
     }
 
     /// <summary>Ends the current <see cref="Mute"/>.</summary>
-    internal void EndMute() => _mute?.End();
+    internal void Unmute() => _mute?.End();
 
     /// <summary>Ends the current mute and prevents further mutes.</summary>
-    internal void EndMutes() => MakeMute().EndForGood();
+    internal void DisableMuting() => GetOrCreateMute().Disable();
 
     /// <inheritdoc/>
     public MemoryPressure MemoryPressure => _services.MemoryPressure;
@@ -115,10 +115,10 @@ internal sealed class ResponseQueue : IResponseQueue
     /// The monotonic timestamp until which the client was waiting for the broker, and so not idle. It is the completion of the last written response
     /// or the end of the mute, whichever is later. 0 before the first response.
     /// </summary>
-    internal long LastHeldUpTimestamp => Math.Max(Interlocked.Read(ref _lastAnsweredTimestamp), _mute?.EndTimestamp ?? 0);
+    internal long LastBusyTimestamp => Math.Max(Interlocked.Read(ref _lastCompletedTimestamp), _mute?.EndTimestamp ?? 0);
 
     /// <summary>Appends a request to the queue.</summary>
-    internal void Enter(RequestContext request)
+    internal void Enqueue(RequestContext request)
     {
         lock (_lock)
         {
@@ -131,13 +131,13 @@ internal sealed class ResponseQueue : IResponseQueue
     }
 
     /// <summary>Builds all deferred responses before an exclusive request starts, so that they do not reflect its changes.</summary>
-    internal void PutTogetherWhatWaits()
+    internal void BuildDeferredResponses()
     {
         RequestContext? first;
         lock (_lock) first = _head;
         for (var request = first; request is not null; request = request.Next)
         {
-            if (request.IsAnswered) _ = request.Response;
+            if (request.IsCompleted) _ = request.Response;
         }
     }
 
@@ -190,7 +190,7 @@ internal sealed class ResponseQueue : IResponseQueue
     internal void Release() => Write();
 
     /// <summary>Completes when there is room again, or the queue is closed.</summary>
-    internal Task WaitForRoomAsync() => WaitAsync(() => !IsFullLocked());
+    internal Task WaitForCapacityAsync() => WaitAsync(() => !IsFullLocked());
 
     /// <summary>Completes when every response has been written, or the queue is closed.</summary>
     internal Task WaitUntilEmptyAsync() => WaitAsync(() => _head is null && !_isWriting);
@@ -210,27 +210,27 @@ internal sealed class ResponseQueue : IResponseQueue
             WakeReaderLocked();
         }
 
-        EndMutes();
+        DisableMuting();
         for (var request = first; request is not null; request = request.Next)
         {
-            if (!request.IsAnswered) request.Abandon();
+            if (!request.IsCompleted) request.Abandon();
         }
 
         if (TryHold()) Write();
     }
 
     /// <summary>Makes every waiting request respond now with the data it has.</summary>
-    internal void Hurry()
+    internal void CompleteEarly()
     {
         RequestContext? first;
         lock (_lock) first = _head;
         for (var request = first; request is not null; request = request.Next)
         {
-            if (!request.IsAnswered) request.Hurry();
+            if (!request.IsCompleted) request.CompleteEarly();
         }
     }
 
-    private Mute MakeMute()
+    private Mute GetOrCreateMute()
     {
         if (_mute is null) Interlocked.CompareExchange(ref _mute, new Mute(this, _services.Time), null);
         return _mute;
@@ -288,7 +288,7 @@ internal sealed class ResponseQueue : IResponseQueue
                 _head = request.Next;
                 if (_head is null) _tail = null;
                 _inFlight--;
-                Interlocked.Exchange(ref _lastAnsweredTimestamp, request.AnsweredTimestamp);
+                Interlocked.Exchange(ref _lastCompletedTimestamp, request.CompletedTimestamp);
                 return request;
             }
 
@@ -311,7 +311,7 @@ internal sealed class ResponseQueue : IResponseQueue
             if (_isClosed || _endAfterFlush is not null) return false;
             if (request.ClosesConnection)
             {
-                _endAfterFlush = request.EndsWith ?? ConnectionCloseReason.RequestFailed;
+                _endAfterFlush = request.CloseReason ?? ConnectionCloseReason.RequestFailed;
                 return true;
             }
 
@@ -319,16 +319,16 @@ internal sealed class ResponseQueue : IResponseQueue
             var started = _services.Quotas.AreSet ? _services.Time.GetTimestamp() : (long?)null;
             if (request.Response is { } response)
             {
-                if (started is { } since) _services.Quotas.Spent(request, _services.Time.GetElapsedTime(since));
-                _mute?.Tell(response);
+                if (started is { } since) _services.Quotas.RecordRequestTime(request, _services.Time.GetElapsedTime(since));
+                _mute?.SetThrottleTime(response);
                 if (request.IsRawToken) FrameEncoder.WriteToken(_output, ((SaslAuthenticateResponse)response).AuthBytes.Span);
                 else FrameEncoder.WriteResponse(_output, request.Api, request.Version, request.CorrelationId, response);
                 hasWritten = true;
                 if (_services.Quotas.AreSet) _written = request;
             }
 
-            _endAfterFlush = request.EndsWith;
-            _services.Metrics.RequestAnswered(request.Api, request.FirstError, request.TimesUntilNow());
+            _endAfterFlush = request.CloseReason;
+            _services.Metrics.RequestCompleted(request.Api, request.FirstError, request.TimesUntilNow());
         }
         finally
         {
@@ -358,7 +358,7 @@ internal sealed class ResponseQueue : IResponseQueue
 #pragma warning disable CA2012 // The result is read once: here if already complete, otherwise in the continuation.
         _flushAwaiter = _output.FlushAsync().GetAwaiter();
 #pragma warning restore CA2012
-        if (written is not null) _services.Quotas.Spent(written, _services.Time.GetElapsedTime(started));
+        if (written is not null) _services.Quotas.RecordRequestTime(written, _services.Time.GetElapsedTime(started));
         if (_flushAwaiter.IsCompleted)
         {
             ReleaseSent();

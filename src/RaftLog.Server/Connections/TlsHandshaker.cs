@@ -13,27 +13,27 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
 {
     /// <summary>Runs the handshake. A client certificate is stored as the connection's <see cref="IValidatedPeerCertificate"/> feature.</summary>
     /// <returns>The TLS transport, or null and the close reason.</returns>
-    internal async Task<(TlsTransport? Secured, ConnectionCloseReason End)> EnterAsync(ConnectionContext connection, ClientIdentity client)
+    internal async Task<(TlsTransport? Secured, ConnectionCloseReason End)> HandshakeAsync(ConnectionContext connection, ClientIdentity client)
     {
         var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        ProtocolViolation? refused = null;
+        ProtocolViolation? rejected = null;
         using var deadline = new CancellationTokenSource(services.Options.HandshakeTimeout, services.Time);
         using var any = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, connection.ConnectionClosed, stopping);
         try
         {
-            if (await ReadForeignStartAsync(connection.Transport.Input, client, any.Token) is { } refusal)
+            if (await DetectForeignProtocolAsync(connection.Transport.Input, client, any.Token) is { } rejection)
             {
-                Log.ProtocolViolated(services.Logger, client, client.Listener, refusal);
+                Log.ProtocolViolated(services.Logger, client, client.Listener, rejection);
                 return (null, ConnectionCloseReason.Protocol);
             }
 
-            var options = tls.ForAccepting(why => refused = why, connection.Features.Set<IValidatedPeerCertificate>);
+            var options = tls.CreateServerOptions(why => rejected = why, connection.Features.Set<IValidatedPeerCertificate>);
             return (await TlsTransport.AcceptAsync(connection, options, any.Token), ConnectionCloseReason.ByClient);
         }
         catch (AuthenticationException e)
         {
-            Log.HandshakeFailed(services.Logger, client, client.Listener, refused ?? new(e.GetBaseException().Message));
-            if (refused is null) return (null, ConnectionCloseReason.Protocol);
+            Log.HandshakeFailed(services.Logger, client, client.Listener, rejected ?? new(e.GetBaseException().Message));
+            if (rejected is null) return (null, ConnectionCloseReason.Protocol);
             services.Audit?.CertificateRejected(client);
             return (null, ConnectionCloseReason.LoginFailed);
         }
@@ -49,7 +49,7 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
     }
 
     /// <summary>Returns null if the client's first bytes are TLS, otherwise the reason for rejecting them.</summary>
-    private static async Task<ProtocolViolation?> ReadForeignStartAsync(PipeReader input, ClientIdentity client, CancellationToken cancellationToken) =>
+    private static async Task<ProtocolViolation?> DetectForeignProtocolAsync(PipeReader input, ClientIdentity client, CancellationToken cancellationToken) =>
         await ForeignProtocol.RecogniseAsync(input, cancellationToken) switch
         {
             ForeignProtocol.Tls => null,

@@ -32,7 +32,7 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     /// <summary>
     /// Deletes the offsets of deleted topics. A topic counts as deleted only if it was in the previous image and a committed record removed it.
     /// </summary>
-    protected override void Sweeping(MetadataImage image)
+    protected override void OnSweep(MetadataImage image)
     {
         var before = _seen;
         _seen = image;
@@ -41,7 +41,7 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
             .Where(topic => !image.TopicsById.ContainsKey(topic.Id))
             .ToDictionary(static topic => topic.Id, static topic => topic.Name);
         if (deleted.Count == 0) return;
-        foreach (var shard in Led) shard.Post(new TopicsDeleted(deleted));
+        foreach (var shard in LeaderShards) shard.Post(new TopicsDeleted(deleted));
     }
 
     /// <summary>
@@ -50,6 +50,6 @@ internal sealed class GroupCoordinator(CoordinatorServices services, IGroupObser
     /// </summary>
     private sealed class TopicsDeleted(IReadOnlyDictionary<Guid, string> topics) : ShardOperation
     {
-        internal override void Execute(CoordinatorShard shard) => (shard.Machine as HostedGroups)?.ForgetTopics(topics);
+        internal override void Execute(CoordinatorShard shard) => (shard.Machine as HostedGroups)?.OnTopicsDeleted(topics);
     }
 }

@@ -9,7 +9,7 @@ namespace RaftLog.Server.ConsumerGroups;
 internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) : IGroupObserver
 {
     /// <summary>Truncates the client-supplied leave reason, which can be arbitrarily long.</summary>
-    private const int WordsLengthMax = 200;
+    private const int ReasonLengthMax = 200;
 
     /// <inheritdoc/>
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
@@ -69,7 +69,7 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
         var waited = Seconds(departure.WaitedMs);
         return departure.Reason switch
         {
-            GroupRebalanceReason.MemberLeft when departure.Words is { Length: > 0 } words => words.Length <= WordsLengthMax ? words : words[..WordsLengthMax],
+            GroupRebalanceReason.MemberLeft when departure.ClientReason is { Length: > 0 } text => text.Length <= ReasonLengthMax ? text : text[..ReasonLengthMax],
             GroupRebalanceReason.MemberLeft => "its client closed or unsubscribed",
             GroupRebalanceReason.MemberExpired => $"its session timed out after {waited} without a heartbeat",
             GroupRebalanceReason.SyncTimedOut => $"it did not send SyncGroup within {waited}",

@@ -42,7 +42,7 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
         _machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
 
     /// <inheritdoc/>
-    internal override void Follow(MetadataImage image)
+    internal override void ApplyMetadata(MetadataImage image)
     {
         var configs = services.Cluster.Configs;
         var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
@@ -59,9 +59,9 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     internal override void FireNextTimer(in DecisionTime now) => Apply(_machine.DecideNextTimer(now), now);
 
     /// <inheritdoc/>
-    internal override void End(ErrorCode error)
+    internal override void Unload(ErrorCode error)
     {
-        foreach (var ticket in _machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
+        foreach (var handle in _machine.DrainPendingRequests()) ((ShardCall)handle).Fail(error);
         Transactions.End(error);
     }
 
@@ -76,7 +76,7 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
     }
 
     /// <summary>Deletes the offsets of deleted topics.</summary>
-    internal void ForgetTopics(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
+    internal void OnTopicsDeleted(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
 
     private void Apply(GroupDecision decision, in DecisionTime now, TransactionalCommit? writer = null)
     {
@@ -88,10 +88,10 @@ internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices s
             else _machine.ReplayInTransaction(record, writer.ProducerId);
         }
 
-        foreach (var (ticket, response) in decision.Answers)
+        foreach (var (handle, response) in decision.Responses)
         {
-            if (decision.AnswersAtOnce) ((ShardCall)ticket).Answer(response);
-            else shard.Answer((ShardCall)ticket, response);
+            if (decision.RespondsImmediately) ((ShardCall)handle).Respond(response);
+            else shard.Respond((ShardCall)handle, response);
         }
     }
 }

@@ -21,10 +21,10 @@ internal sealed class MarkerCall(Partition partition, TransactionMarker marker, 
     internal bool MayEnd(short producerEpoch) => kind != MarkerKind.RaisesEpoch || marker.ProducerEpoch > producerEpoch;
 
     /// <inheritdoc/>
-    internal override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.Mark(this);
+    internal override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Transactions.AppendMarker(this);
 
     /// <inheritdoc/>
-    internal override void Answer(object response) => _outcome.TrySetResult((ProduceOutcome)response);
+    internal override void Respond(object response) => _outcome.TrySetResult((ProduceOutcome)response);
 
     /// <summary>Reports every failure as NotLeader, so that the marker is retried on the current leader.</summary>
     internal override void Fail(ErrorCode error)

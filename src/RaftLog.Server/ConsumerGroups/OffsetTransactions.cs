@@ -26,7 +26,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
     }
 
     /// <summary>Appends a marker. Only the partition can detect a duplicate, so the marker is replayed after it commits.</summary>
-    internal void Mark(MarkerCall call)
+    internal void AppendMarker(MarkerCall call)
     {
         var producer = ProducerOf(call.Marker.ProducerId);
         producer.Markers.Enqueue(call);
@@ -34,7 +34,7 @@ internal sealed class OffsetTransactions(CoordinatorShard shard, HostedGroups gr
         shard.AppendMarker(call.Marker, call.Kind, outcome =>
         {
             if (outcome is { Status: ProduceStatus.Ok, IsDuplicate: false }) groups.LoadMarker(call.Marker);
-            producer.Markers.Dequeue().Answer(outcome);
+            producer.Markers.Dequeue().Respond(outcome);
             Advance(producer);
         });
     }

@@ -15,7 +15,7 @@ internal sealed class SharedTopicView
     internal TopicView Of(MetadataImage image)
     {
         var seen = _seen;
-        if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.AccessRules, image.AccessRules)) return seen.View;
+        if (ReferenceEquals(seen.Image.TopicsByName, image.TopicsByName) && ReferenceEquals(seen.Image.Acls, image.Acls)) return seen.View;
 
         // A race is harmless: both threads build equal views, and a group that sees both only rechecks its topics.
         var view = seen.View.Next(image);

@@ -17,7 +17,7 @@ internal abstract class TransactionalCommit(string transactionalId, long produce
     public short ProducerEpoch => producerEpoch;
 
     /// <inheritdoc/>
-    public void Refused(ProduceStatus status)
+    public void Rejected(ProduceStatus status)
     {
         if (status == ProduceStatus.InvalidProducerEpoch) Fail(ErrorCode.InvalidProducerEpoch);
         else if (status == ProduceStatus.InvalidTransactionState) Fail(ErrorCode.InvalidTxnState);

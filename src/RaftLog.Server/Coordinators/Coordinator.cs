@@ -29,7 +29,7 @@ internal class Coordinator : IDisposable
     private readonly ConcurrentDictionary<RaftGroupId, CoordinatorShard> _shards = new();
     private readonly ITimer _sweeps;
     private int _isSweeping;
-    private bool _hasToldOfGrowth;
+    private bool _hasWarnedNotCompacted;
     private bool _isStopped;
 
     internal Coordinator(CoordinatorServices services, CoordinatorKind kind)
@@ -39,7 +39,7 @@ internal class Coordinator : IDisposable
     }
 
     /// <summary>The shards whose partition this broker leads, loaded or not.</summary>
-    internal IEnumerable<CoordinatorShard> Led => _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
+    internal IEnumerable<CoordinatorShard> LeaderShards => _shards.Values.Where(static shard => shard.Partition.Status.IsLeader);
 
     /// <summary>Posts a call to the key's shard. Fails it with NOT_COORDINATOR if the shard is not on this broker.</summary>
     internal void Post(string key, ShardCall call)
@@ -86,7 +86,7 @@ internal class Coordinator : IDisposable
     internal Task SweepAsync()
     {
         foreach (var shard in _shards.Values) shard.Sweep();
-        return Task.WhenAll(_shards.Values.Select(static shard => shard.ServiceAsync()));
+        return Task.WhenAll(_shards.Values.Select(static shard => shard.WaitForLoadAsync()));
     }
 
     /// <summary>Fails all pending requests and rejects new ones.</summary>
@@ -98,7 +98,7 @@ internal class Coordinator : IDisposable
     }
 
     /// <summary>Called on each sweep, before the shards are swept. Never called concurrently.</summary>
-    protected virtual void Sweeping(MetadataImage image)
+    protected virtual void OnSweep(MetadataImage image)
     {
         // Override for work that affects all shards.
     }
@@ -111,7 +111,7 @@ internal class Coordinator : IDisposable
         var loads = new List<Task>();
         foreach (var id in partitions)
         {
-            if (!_isStopped && TryFindShard(id, out var shard) && shard.State != ShardState.Active) loads.Add(shard.ServiceAsync());
+            if (!_isStopped && TryFindShard(id, out var shard) && shard.State != ShardState.Active) loads.Add(shard.WaitForLoadAsync());
         }
 
         if (loads.Count == 0) return;
@@ -143,8 +143,8 @@ internal class Coordinator : IDisposable
         {
             var image = _services.Cluster.Image;
             if (image.TryGetTopic(_kind.Topic, out var topic)) AttachAll(topic);
-            if (topic is not null) TellOfGrowth(image);
-            Sweeping(image);
+            if (topic is not null) WarnIfNotCompacted(image);
+            OnSweep(image);
             foreach (var shard in _shards.Values) shard.Sweep();
         }
         finally
@@ -153,13 +153,13 @@ internal class Coordinator : IDisposable
         }
     }
 
-    private void TellOfGrowth(MetadataImage image)
+    private void WarnIfNotCompacted(MetadataImage image)
     {
-        if (_hasToldOfGrowth || image.FormatLevel >= ClusterFeatures.CompactionLevel) return;
+        if (_hasWarnedNotCompacted || image.FormatLevel >= ClusterFeatures.CompactionLevel) return;
         var behind = image.Brokers.Values.Where(broker => broker.Id != _services.Cluster.SelfId && broker.FormatLevelMax < ClusterFeatures.CompactionLevel);
         var brokers = string.Join(", ", behind.Select(static broker => broker.Id));
-        _hasToldOfGrowth = brokers.Length > 0;
-        if (_hasToldOfGrowth) Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
+        _hasWarnedNotCompacted = brokers.Length > 0;
+        if (_hasWarnedNotCompacted) Log.NotCompacted(_services.Logger, _kind.Topic, ClusterFeatures.CompactionLevel, brokers);
     }
 
     private void AttachAll(TopicImage topic)

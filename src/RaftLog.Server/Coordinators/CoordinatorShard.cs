@@ -35,7 +35,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private const long InFlightBytesMax = 16L << 20;
 
     /// <summary>Timers further away than this are left to the coordinator's sweep, so that an idle shard has no timer armed.</summary>
-    internal const long NearMs = 2000;
+    internal const long TimerHorizonMs = 2000;
 
     private readonly CoordinatorServices _services;
     private readonly CoordinatorKind _kind;
@@ -51,10 +51,10 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private Term _term;
     private Offset? _unreadFrom;
     private int _servedTerm = -1;
-    private readonly List<TaskCompletionSource> _awaitingService = [];
+    private readonly List<TaskCompletionSource> _loadWaiters = [];
     private long _nextTimerMs = long.MaxValue;
     private long _loadingSinceMs;
-    private MetadataImage? _followed;
+    private MetadataImage? _appliedImage;
     private bool _isStopped;
 
     internal CoordinatorShard(CoordinatorServices services, CoordinatorKind kind, Partition partition)
@@ -84,11 +84,11 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// Completes when the shard is active, or when this broker does not lead the partition. A new leader must commit its first entry and then load
     /// before it is active. Thread-safe.
     /// </summary>
-    internal Task ServiceAsync()
+    internal Task WaitForLoadAsync()
     {
-        var question = new AwaitService();
-        Post(question);
-        return question.Answer.Task;
+        var waiter = new LoadWaiter();
+        Post(waiter);
+        return waiter.Completion.Task;
     }
 
     /// <summary>Starts watching the partition.</summary>
@@ -115,7 +115,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     internal void Post(HostedMachine machine, Action work) => Post(new MachineWork(machine, work));
 
     /// <inheritdoc/>
-    public void PartitionMoved(Partition partition, bool isOnlyOne)
+    public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
         // This is called on every commit, but only leadership changes matter.
         var status = partition.Status;
@@ -145,7 +145,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
             return;
         }
 
-        FollowMetadata();
+        ApplyMetadata();
         if (_open?.Bytes >= BatchBytesTarget) Flush();
         call.Serve(_machine!, _services.Now); // non-null while active
     }
@@ -162,14 +162,14 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>
-    /// Appends a marker after all records so far. <paramref name="judged"/> is called in the drain loop once the marker is committed or rejected,
+    /// Appends a marker after all records so far. <paramref name="completed"/> is called in the drain loop once the marker is committed or rejected,
     /// unless the state machine is unloaded first.
     /// </summary>
-    internal void AppendMarker(in TransactionMarker marker, MarkerKind kind, Action<ProduceOutcome> judged)
+    internal void AppendMarker(in TransactionMarker marker, MarkerKind kind, Action<ProduceOutcome> completed)
     {
         Flush();
         var append = new MarkerAppend(this);
-        append.Committed = () => judged(append.Outcome);
+        append.Committed = () => completed(append.Outcome);
         _inFlight.Add(append);
         _partition.AppendMarker(marker, kind, append, 0, _term);
     }
@@ -177,10 +177,10 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>
     /// Sends a response once all records so far are committed, and a quorum has confirmed that this broker was still leader after the decision.
     /// </summary>
-    internal void Answer(ShardCall call, object response)
+    internal void Respond(ShardCall call, object response)
     {
         // The open batch is submitted after this decision, so its commit satisfies both conditions.
-        if (_open is { } open) open.Await(new CoordinatorResponse(call, response));
+        if (_open is { } open) open.AddResponse(new CoordinatorResponse(call, response));
         else _unconfirmed.Add(new CoordinatorResponse(call, response), _inFlight.Newest);
     }
 
@@ -222,17 +222,17 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Handles a committed or failed append.</summary>
     internal void Completed(PendingAppend batch)
     {
-        if (!_inFlight.Answered(batch))
+        if (!_inFlight.MarkCompleted(batch))
         {
             // The batch belongs to an unloaded state machine, whose requests have already failed. Reload once no such batch remains.
-            if (_inFlight.AllAnswered) ReconcileNow();
+            if (_inFlight.AllCompleted) ReconcileNow();
             return;
         }
 
         if (batch.HasFailed)
         {
-            (batch as AppendBatch)?.Writer?.Refused(batch.Outcome.Status);
-            LetGo(ErrorOf(batch.Outcome.Status), ReasonOf(batch.Outcome.Status, _partition.Status));
+            (batch as AppendBatch)?.Writer?.Rejected(batch.Outcome.Status);
+            Unload(ErrorOf(batch.Outcome.Status), ReasonOf(batch.Outcome.Status, _partition.Status));
             return;
         }
 
@@ -244,7 +244,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
         while (_inFlight.TryTakeOldest(out var oldest))
         {
-            Deliver(oldest.Answers);
+            Deliver(oldest.Responses);
             oldest.Committed?.Invoke();
         }
     }
@@ -259,15 +259,15 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         var status = _partition.Status;
         if (!round.IsConfirmed || !IsServable(status) || status.LeaderEpoch != _term)
         {
-            foreach (var answer in round.Answers) ((ShardCall)answer.Ticket).Fail(ErrorCode.NotCoordinator);
+            foreach (var pending in round.Responses) ((ShardCall)pending.Handle).Fail(ErrorCode.NotCoordinator);
         }
         else if (round.After is { } batch && _inFlight.All.Contains(batch))
         {
-            foreach (var answer in round.Answers) batch.Await(answer);
+            foreach (var pending in round.Responses) batch.AddResponse(pending);
         }
         else
         {
-            Deliver(round.Answers);
+            Deliver(round.Responses);
         }
     }
 
@@ -282,7 +282,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private bool IsTimerDue(in DecisionTime now) => State == ShardState.Active && _machine!.NextTimerMs <= now.UptimeMs; // non-null while active
 
     private static bool IsServable(in PartitionStatus status) =>
-        status.IsLeader && status.CanServe && status.Health is not (PartitionHealth.Failed or PartitionHealth.Damaged or PartitionHealth.Closed);
+        status.IsLeader && status.CanServe && status.Health is not (ReplicaHealth.Failed or ReplicaHealth.Damaged or ReplicaHealth.Closed);
 
     private static ErrorCode ErrorOf(ProduceStatus status) => status switch
     {
@@ -290,9 +290,9 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _ => ErrorCode.NotCoordinator,
     };
 
-    private static void Deliver(IReadOnlyList<CoordinatorResponse> answers)
+    private static void Deliver(IReadOnlyList<CoordinatorResponse> responses)
     {
-        foreach (var answer in answers) ((ShardCall)answer.Ticket).Answer(answer.Response);
+        foreach (var pending in responses) ((ShardCall)pending.Handle).Respond(pending.Response);
     }
 
     private void Drain()
@@ -312,7 +312,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
 
         EndDrain();
-        ThreadPool.UnsafeQueueUserWorkItem(static shard => shard.DrainOn(), this, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(static shard => shard.ContinueDrain(), this, preferLocal: false);
     }
 
     private void EndDrain()
@@ -322,7 +322,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         _partition.DeferPreferredLeader = _machine?.IsRebalancing == true;
     }
 
-    private void DrainOn()
+    private void ContinueDrain()
     {
         if (_mailbox.TakeOrRelease() is not { } operation) return;
         Run(operation);
@@ -341,7 +341,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         {
             Log.ShardBroke(_services.Logger, _kind.Subject, _partition.Name, e);
             if (operation is ShardCall call) call.Fail(ErrorCode.UnknownServerError);
-            LetGo(ErrorCode.NotCoordinator, reason: null);
+            Unload(ErrorCode.NotCoordinator, reason: null);
         }
     }
 
@@ -349,10 +349,10 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         var status = _partition.Status;
         var isServable = !_isStopped && IsServable(status);
-        if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term)) LetGo(ErrorCode.NotCoordinator, ReasonOf(status));
-        if (State != ShardState.Idle && HasMissedRecords(status)) LetGo(ErrorCode.CoordinatorLoadInProgress, reason: null);
-        if (State == ShardState.Idle && isServable && _inFlight.AllAnswered) BeginLoading(status);
-        if (State == ShardState.Idle && (_isStopped || !status.IsLeader)) AnswerThoseAwaitingService();
+        if (State != ShardState.Idle && (!isServable || status.LeaderEpoch != _term)) Unload(ErrorCode.NotCoordinator, ReasonOf(status));
+        if (State != ShardState.Idle && HasMissedRecords(status)) Unload(ErrorCode.CoordinatorLoadInProgress, reason: null);
+        if (State == ShardState.Idle && isServable && _inFlight.AllCompleted) BeginLoading(status);
+        if (State == ShardState.Idle && (_isStopped || !status.IsLeader)) CompleteLoadWaiters();
         Volatile.Write(ref _servedTerm, State == ShardState.Idle ? -1 : _term.Value);
     }
 
@@ -385,17 +385,17 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     private void BeginLeading(HostedMachine machine)
     {
         _machine = machine;
-        _followed = null;
-        FollowMetadata();
+        _appliedImage = null;
+        ApplyMetadata();
         State = ShardState.Active;
         machine.BeginLeading(_services.Now);
-        AnswerThoseAwaitingService();
+        CompleteLoadWaiters();
     }
 
     /// <summary>Logs empty shards at Debug level, because most shards of a small cluster are empty.</summary>
     private static LogLevel LevelOf(HostedMachine machine) => machine.Count > 0 ? LogLevel.Information : LogLevel.Debug;
 
-    private static string? ReasonOf(ProduceStatus refusal, in PartitionStatus status) => refusal switch
+    private static string? ReasonOf(ProduceStatus rejection, in PartitionStatus status) => rejection switch
     {
         ProduceStatus.NotEnoughReplicas => "the partition has too few in-sync replicas (ISR) to accept writes; clients will retry",
         ProduceStatus.Overloaded => "the partition has too much uncommitted data; clients will retry",
@@ -405,8 +405,8 @@ internal sealed class CoordinatorShard : IPartitionWatcher
 
     private static string? ReasonOf(in PartitionStatus status) => status switch
     {
-        { Health: PartitionHealth.Closed } => null,
-        { Health: PartitionHealth.Failed or PartitionHealth.Damaged } => "the local replica is corrupt or has failed (see earlier log messages); clients will look for a new coordinator",
+        { Health: ReplicaHealth.Closed } => null,
+        { Health: ReplicaHealth.Failed or ReplicaHealth.Damaged } => "the local replica is corrupt or has failed (see earlier log messages); clients will look for a new coordinator",
         { IsLeader: true } => "it was re-elected as the partition leader; reloading the coordinator state",
         _ => "it is no longer the partition leader; clients will find the new coordinator",
     };
@@ -414,16 +414,16 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     /// <summary>Unloads the state. Pending requests fail with an error that makes clients retry or rediscover the coordinator.</summary>
     /// <param name="error">The error for pending requests.</param>
     /// <param name="reason">The reason to log; null to log nothing.</param>
-    private void LetGo(ErrorCode error, string? reason)
+    private void Unload(ErrorCode error, string? reason)
     {
         Volatile.Write(ref _loader, null);
-        _machine?.End(error);
+        _machine?.Unload(error);
         foreach (var batch in _inFlight.All.Append(_open).OfType<PendingAppend>())
         {
-            foreach (var answer in batch.Answers) ((ShardCall)answer.Ticket).Fail(error);
+            foreach (var pending in batch.Responses) ((ShardCall)pending.Handle).Fail(error);
         }
 
-        foreach (var answer in _unconfirmed.TakeAll()) ((ShardCall)answer.Ticket).Fail(error);
+        foreach (var pending in _unconfirmed.TakeAll()) ((ShardCall)pending.Handle).Fail(error);
         if (reason is not null && _machine is { } machine)
         {
             var level = LevelOf(machine);
@@ -437,16 +437,16 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         _machine = null;
         _open = null;
-        _inFlight.Forget();
+        _inFlight.Reset();
         State = ShardState.Idle;
-        AnswerThoseAwaitingService();
+        CompleteLoadWaiters();
         Volatile.Write(ref _servedTerm, -1);
     }
 
-    private void AnswerThoseAwaitingService()
+    private void CompleteLoadWaiters()
     {
-        foreach (var answer in _awaitingService) answer.TrySetResult();
-        _awaitingService.Clear();
+        foreach (var pending in _loadWaiters) pending.TrySetResult();
+        _loadWaiters.Clear();
     }
 
     private PendingAppend? LastPending() => _open ?? _inFlight.Newest;
@@ -466,22 +466,22 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         Volatile.Write(ref _nextTimerMs, next);
         if (next == long.MaxValue) return;
         var delayMs = next - _services.Now.UptimeMs;
-        if (delayMs < NearMs) _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
+        if (delayMs < TimerHorizonMs) _wake.Arm(_services.Deadlines, next, Math.Max(delayMs, 0));
     }
 
     /// <summary>Refreshes the metadata, so that a request sees every topic and config committed before it arrived.</summary>
-    private void FollowMetadata()
+    private void ApplyMetadata()
     {
         var image = _services.Cluster.Image;
-        if (ReferenceEquals(image, _followed) || _machine is null) return;
-        _followed = image;
-        _machine.Follow(image);
+        if (ReferenceEquals(image, _appliedImage) || _machine is null) return;
+        _appliedImage = image;
+        _machine.ApplyMetadata(image);
     }
 
     private void SweepNow()
     {
         ReconcileNow();
-        FollowMetadata();
+        ApplyMetadata();
         FireTimers();
     }
 
@@ -501,19 +501,19 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     }
 
     /// <summary>Waits until the shard is ready for clients.</summary>
-    private sealed class AwaitService : ShardOperation
+    private sealed class LoadWaiter : ShardOperation
     {
-        internal TaskCompletionSource Answer { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        internal TaskCompletionSource Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         internal override void Execute(CoordinatorShard shard)
         {
             if (shard.State == ShardState.Active)
             {
-                Answer.TrySetResult();
+                Completion.TrySetResult();
                 return;
             }
 
-            shard._awaitingService.Add(Answer);
+            shard._loadWaiters.Add(Completion);
             shard.ReconcileNow();
         }
     }
@@ -524,7 +524,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         internal override void Execute(CoordinatorShard shard)
         {
             shard._isStopped = true;
-            shard.LetGo(ErrorCode.NotCoordinator, reason: null);
+            shard.Unload(ErrorCode.NotCoordinator, reason: null);
         }
     }
 
@@ -552,7 +552,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
         }
 
         /// <summary>Marks the entry as fired. Drain loop only.</summary>
-        internal void Rang() => _isArmed = false;
+        internal void MarkFired() => _isArmed = false;
 
         protected override void Expired() => shard.Post(new TimerFired());
     }
@@ -562,7 +562,7 @@ internal sealed class CoordinatorShard : IPartitionWatcher
     {
         internal override void Execute(CoordinatorShard shard)
         {
-            shard._wake.Rang();
+            shard._wake.MarkFired();
             shard.FireTimers();
         }
     }

@@ -7,7 +7,7 @@ namespace RaftLog.Server.Coordinators;
 
 /// <summary>
 /// A shard's interface to a decide-and-replay state machine (ADR 0009). An instance is loaded, activated and unloaded within one leader term. It
-/// executes decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Answer"/> and
+/// executes decisions with <see cref="CoordinatorShard.Append"/>, <see cref="CoordinatorShard.Respond"/> and
 /// <see cref="CoordinatorShard.WhenCommitted"/>.
 /// </summary>
 /// <remarks>Not thread-safe. Owned first by the loader, then by the shard's drain loop, which must not block.</remarks>
@@ -38,7 +38,7 @@ internal abstract class HostedMachine
     /// <summary>
     /// Updates settings and topics from the metadata. Called before activation, and before a call or sweep if the metadata has changed.
     /// </summary>
-    internal abstract void Follow(MetadataImage image);
+    internal abstract void ApplyMetadata(MetadataImage image);
 
     /// <summary>Activates the state machine after loading. It may append records from this point.</summary>
     internal abstract void BeginLeading(in DecisionTime now);
@@ -47,5 +47,5 @@ internal abstract class HostedMachine
     internal abstract void FireNextTimer(in DecisionTime now);
 
     /// <summary>Unloads the state machine: fails its pending calls with <paramref name="error"/>, and stops its background work.</summary>
-    internal abstract void End(ErrorCode error);
+    internal abstract void Unload(ErrorCode error);
 }

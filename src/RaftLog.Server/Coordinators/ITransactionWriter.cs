@@ -10,5 +10,5 @@ internal interface ITransactionWriter
     short ProducerEpoch { get; }
 
     /// <summary>Called when the partition rejects the records, before the shard fails all pending requests with a retriable error.</summary>
-    void Refused(ProduceStatus status);
+    void Rejected(ProduceStatus status);
 }

@@ -14,8 +14,8 @@ internal sealed class InFlightBatches
 {
     private readonly Queue<PendingAppend> _batches = new();
     private PendingAppend? _newest;
-    private int _unanswered;
-    private int _life;
+    private int _incomplete;
+    private int _generation;
 
     /// <summary>The current incarnation's batches, oldest first.</summary>
     internal IEnumerable<PendingAppend> All => _batches;
@@ -27,31 +27,31 @@ internal sealed class InFlightBatches
     internal long Bytes { get; private set; }
 
     /// <summary>True if all batches have completed, including those of earlier incarnations.</summary>
-    internal bool AllAnswered => _unanswered == 0;
+    internal bool AllCompleted => _incomplete == 0;
 
     /// <summary>Registers a batch that is about to be appended.</summary>
     internal void Add(PendingAppend batch)
     {
-        batch.Life = _life;
+        batch.Generation = _generation;
         _batches.Enqueue(batch);
         _newest = batch;
         Bytes += batch.Bytes;
-        _unanswered++;
+        _incomplete++;
     }
 
     /// <summary>Marks a batch as completed.</summary>
     /// <returns>False if the batch belongs to an earlier incarnation.</returns>
-    internal bool Answered(PendingAppend batch)
+    internal bool MarkCompleted(PendingAppend batch)
     {
-        _unanswered--;
-        batch.IsAnswered = true;
-        return batch.Life == _life;
+        _incomplete--;
+        batch.IsCompleted = true;
+        return batch.Generation == _generation;
     }
 
     /// <summary>Removes the oldest batch if it has completed.</summary>
     internal bool TryTakeOldest([NotNullWhen(true)] out PendingAppend? batch)
     {
-        if (!_batches.TryPeek(out batch) || !batch.IsAnswered) return false;
+        if (!_batches.TryPeek(out batch) || !batch.IsCompleted) return false;
         _batches.Dequeue();
         if (_batches.Count == 0) _newest = null;
         Bytes -= batch.Bytes;
@@ -59,9 +59,9 @@ internal sealed class InFlightBatches
     }
 
     /// <summary>Ends the current incarnation.</summary>
-    internal void Forget()
+    internal void Reset()
     {
-        _life++;
+        _generation++;
         _batches.Clear();
         _newest = null;
         Bytes = 0;

@@ -17,7 +17,7 @@ internal sealed class MissingMarkers(Offset lastStableOffset)
         _epochs.Select(static row => new TransactionMarker(ControlRecordType.Abort, row.Key, row.Value, CoordinatorEpoch: -1, TimestampMs: -1));
 
     /// <summary>Processes the next batch's header.</summary>
-    internal void Note(in RecordBatchHeader header)
+    internal void Track(in RecordBatchHeader header)
     {
         if (!header.IsTransactional || header.RecordsCount == 0) return;
         if (header.IsControl || header.BaseOffset >= lastStableOffset) _epochs.Remove(header.ProducerId);

@@ -6,7 +6,7 @@ namespace RaftLog.Server.Coordinators;
 /// <summary>A shard's in-flight batch, with the responses and callbacks that wait for its commit.</summary>
 internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, IProduceObserver
 {
-    private readonly List<CoordinatorResponse> _answers = [];
+    private readonly List<CoordinatorResponse> _responses = [];
 
     /// <summary>The batch size in bytes.</summary>
     internal abstract int Bytes { get; }
@@ -18,18 +18,18 @@ internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, 
     internal ProduceOutcome Outcome { get; private set; }
 
     /// <summary>The shard incarnation that appended the batch; see <see cref="InFlightBatches"/>.</summary>
-    internal int Life { get; set; }
+    internal int Generation { get; set; }
 
     /// <summary>True once the partition has completed the append.</summary>
-    internal bool IsAnswered { get; set; }
+    internal bool IsCompleted { get; set; }
 
     /// <summary>Called when everything in the batch is committed; for work that no client waits for.</summary>
     internal Action? Committed { get; set; }
 
     /// <summary>The responses that wait for the commit.</summary>
-    internal IReadOnlyList<CoordinatorResponse> Answers => _answers;
+    internal IReadOnlyList<CoordinatorResponse> Responses => _responses;
 
-    internal void Await(in CoordinatorResponse answer) => _answers.Add(answer);
+    internal void AddResponse(in CoordinatorResponse response) => _responses.Add(response);
 
     /// <inheritdoc/>
     public void Produced(int slot, in ProduceOutcome outcome)

@@ -15,7 +15,7 @@ internal abstract class ShardCall : ShardOperation, IRequestHandle
     internal abstract void Serve(HostedMachine machine, in DecisionTime now);
 
     /// <summary>Delivers the committed response. Called at most once, on any thread; must not block.</summary>
-    internal abstract void Answer(object response);
+    internal abstract void Respond(object response);
 
     /// <summary>Fails the request. Called on any thread; must not block.</summary>
     internal abstract void Fail(ErrorCode error);

@@ -15,7 +15,7 @@ namespace RaftLog.Server.Coordinators;
 /// </remarks>
 internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 {
-    private const int PieceBytes = 1 << 20;
+    private const int ChunkBytes = 1 << 20;
     private const int DecompressedBytesMax = 64 << 20;
 
     private readonly CoordinatorShard _shard;
@@ -53,7 +53,7 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     {
         while (_shard.IsWaitingFor(this))
         {
-            HasFailed = !TryReadPiece() || _partition.CompactionHorizon != _horizon;
+            HasFailed = !TryReadChunk() || _partition.CompactionHorizon != _horizon;
             if (HasFailed || _next >= _end)
             {
                 foreach (var abort in _missing.Aborts) Machine.LoadMarker(abort);
@@ -69,28 +69,28 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
     /// <inheritdoc/>
     internal override void Execute(CoordinatorShard shard) => shard.Loaded(this);
 
-    private bool TryReadPiece()
+    private bool TryReadChunk()
     {
-        var read = _partition.ReadFromDisk(_next, PieceBytes, atLeastOne: true, onlyStable: false);
+        var read = _partition.ReadFromDisk(_next, ChunkBytes, atLeastOne: true, onlyStable: false);
         using var batches = read.Batches;
-        if (read.Status == ReadStatus.Damaged)
+        if (read.Status == ReadStatus.Corrupt)
         {
             // Skip the corrupt range, which no replica can repair. Failing the load would cost groups all their offsets instead of a few.
             SkippedCount++;
-            _next = read.EndOfDamage;
+            _next = read.CorruptRangeEnd;
             return true;
         }
 
         if (read.Status != ReadStatus.Ok || batches is null || batches.Batches.Count == 0) return false;
-        foreach (var batch in batches.Batches) Take(batch.Span);
+        foreach (var batch in batches.Batches) Load(batch.Span);
         _next = batches.EndOffset;
         return true;
     }
 
-    private void Take(ReadOnlySpan<byte> batch)
+    private void Load(ReadOnlySpan<byte> batch)
     {
         var header = new RecordBatchHeader(batch);
-        _missing.Note(header);
+        _missing.Track(header);
         if (header.IsControl)
         {
             if (ControlBatch.TryRead(batch, out var marker)) Machine.LoadMarker(marker);
@@ -99,11 +99,11 @@ internal sealed class ShardLoader : ShardOperation, IThreadPoolWorkItem
 
         using var reader = new RecordBatchReader(batch, DecompressedBytesMax);
         var records = reader.Records;
-        while (records.MoveNext()) Take(header, records.Current);
+        while (records.MoveNext()) Load(header, records.Current);
         if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None) SkippedCount++;
     }
 
-    private void Take(in RecordBatchHeader header, in RecordView view)
+    private void Load(in RecordBatchHeader header, in RecordView view)
     {
         RecordsCount++;
         if (view.Key.IsNull || !TryLoad(header, view)) SkippedCount++;

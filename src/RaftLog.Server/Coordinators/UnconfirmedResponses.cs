@@ -11,14 +11,14 @@ namespace RaftLog.Server.Coordinators;
 /// <remarks>Not thread-safe; only the shard's drain loop calls it.</remarks>
 internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition partition)
 {
-    private readonly List<Round> _underWay = [];
+    private readonly List<Round> _inFlight = [];
     private Round? _open;
 
     /// <summary>Holds a response until <see cref="Confirm"/> succeeds and <paramref name="after"/> is committed.</summary>
-    internal void Add(in CoordinatorResponse answer, PendingAppend? after)
+    internal void Add(in CoordinatorResponse response, PendingAppend? after)
     {
         _open ??= new Round(shard);
-        _open.Answers.Add(answer);
+        _open.Responses.Add(response);
         _open.After = after;
     }
 
@@ -29,19 +29,19 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     {
         if (_open is not { } round) return;
         _open = null;
-        _underWay.Add(round);
-        round.Ask(partition);
+        _inFlight.Add(round);
+        round.Start(partition);
     }
 
     /// <summary>Removes a round whose quorum check has succeeded or failed.</summary>
     /// <returns>False if its requests have already failed because leadership ended.</returns>
-    internal bool TryTake(Round round) => _underWay.Remove(round);
+    internal bool TryTake(Round round) => _inFlight.Remove(round);
 
     /// <summary>Removes and returns all held responses.</summary>
     internal IReadOnlyList<CoordinatorResponse> TakeAll()
     {
-        List<CoordinatorResponse> all = [.. _underWay.SelectMany(static round => round.Answers), .. _open?.Answers ?? []];
-        _underWay.Clear();
+        List<CoordinatorResponse> all = [.. _inFlight.SelectMany(static round => round.Responses), .. _open?.Responses ?? []];
+        _inFlight.Clear();
         _open = null;
         return all;
     }
@@ -50,7 +50,7 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
     internal sealed class Round(CoordinatorShard shard) : ShardOperation
     {
         /// <summary>The responses, in decision order.</summary>
-        internal List<CoordinatorResponse> Answers { get; } = [];
+        internal List<CoordinatorResponse> Responses { get; } = [];
 
         /// <summary>The newest in-flight batch that the responses may depend on; null if everything was committed.</summary>
         internal PendingAppend? After { get; set; }
@@ -58,7 +58,7 @@ internal sealed class UnconfirmedResponses(CoordinatorShard shard, Partition par
         /// <summary>True if a quorum confirmed this broker's leadership after the responses were generated.</summary>
         internal bool IsConfirmed { get; private set; }
 
-        internal void Ask(Partition partition)
+        internal void Start(Partition partition)
         {
             var read = partition.ConfirmReadAsync();
             if (read.IsCompletedSuccessfully) End(read.Result);

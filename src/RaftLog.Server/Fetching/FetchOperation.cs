@@ -21,8 +21,8 @@ namespace RaftLog.Server.Fetching;
 internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork, IThreadPoolWorkItem
 {
     private const int Working = 1;
-    private const int Moved = 2;
-    private const int Over = 4;
+    private const int Changed = 2;
+    private const int WaitEnded = 4;
     private const int Abandoned = 8;
 
     /// <summary>Limits the work done inline on a partition's thread to about the cost of two thread wake-ups.</summary>
@@ -30,7 +30,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private const int BorrowedBytesMax = 64 << 10;
 
     /// <summary>The maximum record bytes per response under high memory pressure.</summary>
-    private const int ScarceBytesMax = 64 << 10;
+    private const int LowMemoryBytesMax = 64 << 10;
 
     /// <summary>The maximum record bytes per response while memory is exhausted. Even the first batch must fit.</summary>
     private const int ExhaustedBytesMax = 8 << 10;
@@ -42,8 +42,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private readonly RequestContext _context;
     private readonly FetchPlan _plan;
     private readonly FetchSessionCache _sessions;
-    private readonly ImmutableSortedSet<StandardAcl> _rules;
-    private readonly TimeSpan _patience;
+    private readonly ImmutableSortedSet<StandardAcl> _acls;
+    private readonly TimeSpan _maxWait;
     private readonly int _bytesMin;
     private readonly int _bytesMax;
     private readonly bool _onlyStable;
@@ -51,7 +51,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     private int _signals = Working;
     private int _seen;
     private long _reservedBytes;
-    private bool _isOver;
+    private bool _hasWaitEnded;
     private bool _isParked;
     private bool _awaitsMemory;
     private bool _isFinished;
@@ -63,9 +63,9 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         RequestContext context,
         FetchRequest request,
         FetchPlan plan,
-        ImmutableSortedSet<StandardAcl> rules)
+        ImmutableSortedSet<StandardAcl> acls)
     {
-        _rules = rules;
+        _acls = acls;
         _dependencies = dependencies;
         _sessions = sessions;
         _context = context;
@@ -79,22 +79,22 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         }
 
         _bytesMin = Math.Min(request.MinBytes, _bytesMax);
-        _patience = TimeSpan.FromMilliseconds(Math.Max(request.MaxWaitMs, 0));
+        _maxWait = TimeSpan.FromMilliseconds(Math.Max(request.MaxWaitMs, 0));
         _onlyStable = request.IsolationLevel == 1;
-        _isOver = _isThrottled || _patience == TimeSpan.Zero || plan.Targets.Count == 0;
+        _hasWaitEnded = _isThrottled || _maxWait == TimeSpan.Zero || plan.Targets.Count == 0;
     }
 
     /// <summary>Runs the first pass, on the socket thread.</summary>
     internal void Start() => Work();
 
     /// <inheritdoc/>
-    public void PartitionMoved(Partition partition, bool isOnlyOne)
+    public void PartitionChanged(Partition partition, bool isOnlyWatcher)
     {
-        if (!isOnlyOne || _plan.Targets.Count > BorrowedPartitionsMax)
+        if (!isOnlyWatcher || _plan.Targets.Count > BorrowedPartitionsMax)
         {
-            Signal(Moved);
+            Signal(Changed);
         }
-        else if (Interlocked.Or(ref _signals, Moved) == 0)
+        else if (Interlocked.Or(ref _signals, Changed) == 0)
         {
             _isThreadBorrowed = true;
             Work();
@@ -105,7 +105,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     public void Abandon() => Signal(Abandoned);
 
     /// <inheritdoc/>
-    public void Hurry() => Signal(Over);
+    public void CompleteEarly() => Signal(WaitEnded);
 
     /// <inheritdoc/>
     public void Execute()
@@ -115,7 +115,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     }
 
     /// <inheritdoc/>
-    protected override void Expired() => Signal(Over);
+    protected override void Expired() => Signal(WaitEnded);
 
     private void Signal(int signal)
     {
@@ -130,8 +130,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             {
                 // Clear Moved first, or a partition change during this pass would leave the bits unchanged and be missed.
                 Interlocked.Or(ref _signals, Working);
-                _seen = Interlocked.And(ref _signals, ~Moved) & ~Moved;
-                if (!_isFinished && !React()) return;
+                _seen = Interlocked.And(ref _signals, ~Changed) & ~Changed;
+                if (!_isFinished && !HandleSignals()) return;
             }
             while (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen);
         }
@@ -150,8 +150,8 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         {
             _isThreadBorrowed = false;
             var started = _dependencies.Time.GetTimestamp();
-            Look(mayBlock: true);
-            if (_dependencies.Quotas.AreSet) _dependencies.Quotas.Spent(_context, _dependencies.Time.GetElapsedTime(started));
+            ReadPartitions(mayBlock: true);
+            if (_dependencies.Quotas.AreSet) _dependencies.Quotas.RecordRequestTime(_context, _dependencies.Time.GetElapsedTime(started));
             if (Interlocked.CompareExchange(ref _signals, 0, _seen) != _seen) Work();
         }
 #pragma warning disable CA1031 // As above.
@@ -163,29 +163,29 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     }
 
     /// <returns>False if the work was handed to another thread.</returns>
-    private bool React()
+    private bool HandleSignals()
     {
         if ((_seen & Abandoned) != 0)
         {
-            Leave();
-            _context.RespondNothing();
+            Finish();
+            _context.CompleteWithoutResponse();
             return true;
         }
 
-        _isOver |= (_seen & Over) != 0;
-        return Look(mayBlock: false);
+        _hasWaitEnded |= (_seen & WaitEnded) != 0;
+        return ReadPartitions(mayBlock: false);
     }
 
     /// <returns>False if the work was handed to another thread.</returns>
-    private bool Look(bool mayBlock)
+    private bool ReadPartitions(bool mayBlock)
     {
         // Under memory pressure, a small response still lets the consumer make progress.
         var pressure = _context.MemoryPressure;
-        if (pressure == MemoryPressure.Exhausted) return LookWithoutMemory();
+        if (pressure == MemoryPressure.Exhausted) return ReadWithExhaustedMemory();
         var isMemoryShort = pressure == MemoryPressure.High;
-        var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, ScarceBytesMax) : _bytesMax, _onlyStable, mayBlock)
+        var reader = new FetchReader(isMemoryShort ? Math.Min(_bytesMax, LowMemoryBytesMax) : _bytesMax, _onlyStable, mayBlock)
         {
-            TakesNothing = _isThrottled,
+            HasHardByteLimit = _isThrottled,
             RetainedBytesMax = _dependencies.Options.RetainedBytesMax,
         };
         foreach (var target in _plan.Targets) reader.Read(target);
@@ -196,7 +196,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             if (_dependencies.Blocking.TryRun(new DiskWork(this))) return false;
 
             // The disk read queue is full: return an empty response, and the client fetches again.
-            _isOver = true;
+            _hasWaitEnded = true;
         }
 
         if (_isThreadBorrowed && reader.Bytes > BorrowedBytesMax)
@@ -206,23 +206,23 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
             return false;
         }
 
-        if (_isOver || reader.HasTrouble || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Answer();
+        if (_hasWaitEnded || reader.HasErrorOrDivergence || reader.BytesReady >= (isMemoryShort ? Math.Min(_bytesMin, 1) : _bytesMin)) Respond();
         else Park();
         return true;
     }
 
-    private bool LookWithoutMemory()
+    private bool ReadWithExhaustedMemory()
     {
-        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false) { TakesNothing = true };
+        var reader = new FetchReader(Math.Min(_bytesMax, ExhaustedBytesMax), _onlyStable, mayBlock: false) { HasHardByteLimit = true };
         foreach (var target in _plan.Targets) reader.Read(target);
-        if (_isOver || reader.HasTrouble || reader.Bytes > 0)
+        if (_hasWaitEnded || reader.HasErrorOrDivergence || reader.Bytes > 0)
         {
-            Answer();
+            Respond();
             return true;
         }
 
         Park();
-        if (_awaitsMemory || _patience <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk)) return true;
+        if (_awaitsMemory || _maxWait <= MemoryWait || (reader.BytesReady == 0 && !reader.NeedsDisk)) return true;
         _awaitsMemory = true;
         if (_dependencies.Deadlines.Cancel(this)) _dependencies.Deadlines.Add(this, MemoryWait);
         return true;
@@ -235,42 +235,42 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
         if (_isParked) return;
         _isParked = true;
         foreach (var target in _plan.Targets) target.Partition?.Watch(this);
-        _dependencies.Deadlines.Add(this, _patience);
-        _context.Pend(this);
+        _dependencies.Deadlines.Add(this, _maxWait);
+        _context.SetPendingWork(this);
 
         // A partition may have changed between the read and the watch registration.
         foreach (var target in _plan.Targets)
         {
             if (target.Partition is null || target.Partition.Status == target.Status) continue;
-            Interlocked.Or(ref _signals, Moved);
+            Interlocked.Or(ref _signals, Changed);
             return;
         }
     }
 
-    private void Answer()
+    private void Respond()
     {
-        if (!ReferenceEquals(_rules, _dependencies.Cluster.Image.AccessRules)) AuthorizeAgain();
-        var answer = new FetchResponseBuilder(_dependencies.Leadership, _dependencies.Metrics, _context.Client.Listener, _context.Version, _onlyStable);
+        if (!ReferenceEquals(_acls, _dependencies.Cluster.Image.Acls)) Reauthorize();
+        var builder = new FetchResponseBuilder(_dependencies.Leadership, _dependencies.Metrics, _context.Client.Listener, _context.Version, _onlyStable);
         long bytes = 0, retainedBytes = 0;
-        if (_dependencies.Taps.AreOpen) Tap();
+        if (_dependencies.Taps.AreOpen) ReportToTaps();
         foreach (var target in _plan.Targets)
         {
-            if (_plan.IsIncremental && !target.HasNews) continue;
+            if (_plan.IsIncremental && !target.HasChanges) continue;
             bytes += target.Bytes;
             retainedBytes += target.Batches?.RetainedBytes ?? 0;
-            if (_plan.Session is not null) target.Told();
-            answer.Add(target);
+            if (_plan.Session is not null) target.MarkSent();
+            builder.Add(target);
         }
 
-        answer.Response.SessionId = _plan.Session?.Id ?? 0;
+        builder.Response.SessionId = _plan.Session?.Id ?? 0;
         Reserve(bytes);
         _context.Hold(retainedBytes);
-        if (_dependencies.Quotas.AreSet) _dependencies.Quotas.Fetched(_context, bytes);
-        Leave();
-        answer.GiveTo(_context);
+        if (_dependencies.Quotas.AreSet) _dependencies.Quotas.RecordFetched(_context, bytes);
+        Finish();
+        builder.Respond(_context);
     }
 
-    private void Tap()
+    private void ReportToTaps()
     {
         var client = ClientName.Of(_context);
         foreach (var target in _plan.Targets)
@@ -280,24 +280,24 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
     }
 
     /// <summary>Rechecks the ACLs, so that a waiting fetch returns no records after the client's access is revoked.</summary>
-    private void AuthorizeAgain()
+    private void Reauthorize()
     {
         foreach (var target in _plan.Targets)
         {
             if (target.Partition is { } partition && !_dependencies.Authorizer.Allows(_context, AclOperation.Read, AclResource.Topic, partition.Name.Topic))
-                target.Forbid();
+                target.MarkUnauthorized();
         }
     }
 
     private void Fail(Exception exception)
     {
         Requests.Log.RequestFailed(_dependencies.Logger, _context.Api, _context.Version, _context.Client, exception);
-        Leave();
-        _context.Note(ErrorCode.UnknownServerError);
+        Finish();
+        _context.RecordError(ErrorCode.UnknownServerError);
         _context.Respond(FetchResponseBuilder.Failed(_plan, ErrorCode.UnknownServerError));
     }
 
-    private void Leave()
+    private void Finish()
     {
         _isFinished = true;
         ReleaseAll();

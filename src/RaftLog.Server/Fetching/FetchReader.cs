@@ -12,7 +12,7 @@ namespace RaftLog.Server.Fetching;
 internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
 {
     /// <summary>Disk reads are skipped when fewer bytes than this remain, because the result would rarely fit.</summary>
-    private readonly int _roomMin = Math.Max(1, bytesMax / 16);
+    private readonly int _remainingMin = Math.Max(1, bytesMax / 16);
 
     private int _remaining = bytesMax;
     private long _retainedBytes;
@@ -21,7 +21,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     internal long RetainedBytesMax { get; init; } = long.MaxValue;
 
     /// <summary>True to enforce the byte limit even for the first batch, as for a throttled client.</summary>
-    internal bool TakesNothing { get; init; }
+    internal bool HasHardByteLimit { get; init; }
 
     /// <summary>Record bytes found.</summary>
     internal long Bytes { get; private set; }
@@ -30,7 +30,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     internal long BytesReady { get; private set; }
 
     /// <summary>True when a partition has an error or a diverging epoch.</summary>
-    internal bool HasTrouble { get; private set; }
+    internal bool HasErrorOrDivergence { get; private set; }
 
     /// <summary>True when batches were skipped because they require a disk read.</summary>
     internal bool NeedsDisk { get; private set; }
@@ -40,7 +40,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     {
         if (target.Partition is not { } partition)
         {
-            HasTrouble = true;
+            HasErrorOrDivergence = true;
             return;
         }
 
@@ -49,11 +49,11 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         target.Begin(error, status);
         if (error != ErrorCode.None)
         {
-            HasTrouble = true;
+            HasErrorOrDivergence = true;
             return;
         }
 
-        if (FindDivergence(partition, target)) HasTrouble = true;
+        if (FindDivergence(partition, target)) HasErrorOrDivergence = true;
         else ReadBatches(partition, target);
     }
 
@@ -70,7 +70,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         if (lastFetchedEpoch < 0) return false;
         var end = partition.EndOfEpoch(new Term(lastFetchedEpoch));
         if (end.Term.Value == lastFetchedEpoch && end.EndOffset.Value >= target.Query.FetchOffset) return false;
-        target.Diverges(end);
+        target.SetDivergingEpoch(end);
         return true;
     }
 
@@ -78,15 +78,15 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
     {
         var from = new Offset(target.Query.FetchOffset);
         var limit = Math.Clamp(target.Query.BytesMax, 0, Math.Max(_remaining, 0));
-        var atLeastOne = Bytes == 0 && !TakesNothing;
-        var isAlmostFull = !atLeastOne && _remaining < _roomMin;
+        var atLeastOne = Bytes == 0 && !HasHardByteLimit;
+        var isAlmostFull = !atLeastOne && _remaining < _remainingMin;
         var read = mayBlock && !isAlmostFull
             ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
             : partition.Read(from, limit, atLeastOne, onlyStable);
         switch (read.Status)
         {
             case ReadStatus.Ok:
-                Found(target, read, limit);
+                AddRead(target, read, limit);
                 break;
             case ReadStatus.NotInMemory when isAlmostFull:
                 BytesReady += limit;
@@ -96,18 +96,18 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
                 NeedsDisk |= limit > 0 || atLeastOne;
                 break;
             case ReadStatus.NotYetServing:
-                target.Found(read.Partition, null);
+                target.SetResult(read.Partition, null);
                 break;
             default:
-                HasTrouble = true;
+                HasErrorOrDivergence = true;
                 target.Begin(ErrorOf(read.Status), read.Partition);
                 break;
         }
     }
 
-    private void Found(FetchTarget target, in PartitionRead read, int limit)
+    private void AddRead(FetchTarget target, in PartitionRead read, int limit)
     {
-        target.Found(read.Partition, read.Batches);
+        target.SetResult(read.Partition, read.Batches);
         var bytes = target.Bytes;
         var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // not null when bytes > 0
         Bytes += bytes;
@@ -123,7 +123,7 @@ internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
         ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
         ReadStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
         ReadStatus.StorageError => ErrorCode.KafkaStorageError,
-        ReadStatus.Damaged => ErrorCode.CorruptMessage,
+        ReadStatus.Corrupt => ErrorCode.CorruptMessage,
         ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
         _ => throw new InvariantBrokenException($"Read status {status} is not a failure."),
     };

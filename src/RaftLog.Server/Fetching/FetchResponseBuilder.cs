@@ -19,7 +19,7 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
     private const short LeaderHintsFromVersion = 16;
 
     private FetchResponse.FetchableTopicResponse? _topic;
-    private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _misdirected;
+    private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _needLeaderHint;
 
     internal FetchResponse Response { get; } = new();
 
@@ -65,18 +65,18 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
     }
 
     /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
-    internal void GiveTo(RequestContext context)
+    internal void Respond(RequestContext context)
     {
-        context.Note(FirstError);
-        if (_misdirected is null) context.Respond(Response, Borrowed);
-        else context.RespondInTurn(ResponseWithHints, Borrowed);
+        context.RecordError(FirstError);
+        if (_needLeaderHint is null) context.Respond(Response, Borrowed);
+        else context.RespondDeferred(ResponseWithHints, Borrowed);
     }
 
     private FetchResponse ResponseWithHints()
     {
-        foreach (var (row, group) in _misdirected!) // called only when the list exists
+        foreach (var (row, group) in _needLeaderHint!) // called only when the list exists
         {
-            if (leadership.HintAt(group, listener) is { } hint) HintAtLeader(row, hint);
+            if (leadership.FindHint(group, listener) is { } hint) AddLeaderHint(row, hint);
         }
 
         return Response;
@@ -84,7 +84,7 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
 
     private void Fill(FetchResponse.PartitionData row, FetchTarget target)
     {
-        if (target.KnowsEnds)
+        if (target.HasOffsets)
         {
             var status = target.Status;
             row.HighWatermark = status.HighWatermark.Value;
@@ -122,10 +122,10 @@ internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetric
         if (FirstError == ErrorCode.None) FirstError = target.Error;
         if (version < LeaderHintsFromVersion || target.Group is not { } group) return;
         if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)) return;
-        (_misdirected ??= []).Add((row, group));
+        (_needLeaderHint ??= []).Add((row, group));
     }
 
-    private void HintAtLeader(FetchResponse.PartitionData row, in LeaderHint hint)
+    private void AddLeaderHint(FetchResponse.PartitionData row, in LeaderHint hint)
     {
         var leader = hint.Known.Leader.Value;
         row.CurrentLeader.LeaderId = leader;

@@ -53,7 +53,7 @@ internal sealed class FetchTarget(FetchQuery query)
     }
 
     /// <summary>Fails the partition with an authorization error and releases its batches.</summary>
-    internal void Forbid() => Begin(ErrorCode.TopicAuthorizationFailed, default);
+    internal void MarkUnauthorized() => Begin(ErrorCode.TopicAuthorizationFailed, default);
 
     /// <summary>Resets the result for a new read pass.</summary>
     internal void Begin(ErrorCode error, in PartitionStatus status)
@@ -65,14 +65,14 @@ internal sealed class FetchTarget(FetchQuery query)
     }
 
     /// <summary>Stores the read result, which may have no batches.</summary>
-    internal void Found(in PartitionStatus status, BatchLease? batches)
+    internal void SetResult(in PartitionStatus status, BatchLease? batches)
     {
         Status = status;
         Batches = batches;
     }
 
     /// <summary>Records that the client's log has diverged.</summary>
-    internal void Diverges(EpochEnd end) => Diverging = end;
+    internal void SetDivergingEpoch(EpochEnd end) => Diverging = end;
 
     /// <summary>Releases the batches.</summary>
     internal void Release()
@@ -93,23 +93,23 @@ internal sealed class FetchTarget(FetchQuery query)
     /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it go backwards and mistake an
     /// earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
     /// </summary>
-    internal bool KnowsEnds => Error == ErrorCode.None && Status.CanServe;
+    internal bool HasOffsets => Error == ErrorCode.None && Status.CanServe;
 
     /// <summary>True when an incremental response must include this partition (KIP-227).</summary>
-    internal bool HasNews =>
+    internal bool HasChanges =>
         Error != ErrorCode.None
         || Bytes > 0
         || Diverging is not null
-        || (KnowsEnds && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
+        || (HasOffsets && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
 
     /// <summary>Set when a response includes records for this partition; cleared when the session rotates.</summary>
     internal bool WasServed { get; set; }
 
     /// <summary>Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next time.</summary>
-    internal void Told()
+    internal void MarkSent()
     {
         WasServed = Bytes > 0;
-        _sentHighWatermark = KnowsEnds ? Status.HighWatermark.Value : NeverSent;
-        _sentLogStartOffset = KnowsEnds ? Status.LogStartOffset.Value : NeverSent;
+        _sentHighWatermark = HasOffsets ? Status.HighWatermark.Value : NeverSent;
+        _sentLogStartOffset = HasOffsets ? Status.LogStartOffset.Value : NeverSent;
     }
 }

@@ -29,7 +29,7 @@ internal sealed class ControllerHandler(
     : IRequestHandler
 {
     /// <summary>Extra time allowed for forwarding, on top of the client's timeout, which the controller enforces.</summary>
-    private static readonly TimeSpan TravelMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan NetworkAllowance = TimeSpan.FromSeconds(5);
 
     /// <summary>The wrapped handler, for requests forwarded to this broker.</summary>
     internal IRequestHandler Handler => handler;
@@ -42,7 +42,7 @@ internal sealed class ControllerHandler(
     }
 
     /// <inheritdoc/>
-    public IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error) => handler.Refuse(context, request, error);
+    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => handler.BuildErrorResponse(context, request, error);
 
     private async Task HandleAsync(RequestContext context, IWireMessage request)
     {
@@ -55,8 +55,8 @@ internal sealed class ControllerHandler(
                 CorrelationId = context.CorrelationId,
                 ClientId = context.ClientId,
             };
-            var isTriedHere = cluster.IsController;
-            if (!isTriedHere || !await TryHereAsync(context, header, request)) await ForwardAsync(context, header, request, isTriedHere);
+            var isTriedLocally = cluster.IsController;
+            if (!isTriedLocally || !await TryLocallyAsync(context, header, request)) await ForwardAsync(context, header, request, isTriedLocally);
         }
         catch (MetadataUnavailableException e)
         {
@@ -72,49 +72,49 @@ internal sealed class ControllerHandler(
 #pragma warning restore CA1031
         {
             Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Answer(handler, context, request);
+            HandlerFailure.Respond(handler, context, request);
         }
     }
 
     /// <returns>False when this broker turns out not to be the controller any more.</returns>
-    private async Task<bool> TryHereAsync(RequestContext context, RequestHeader header, IWireMessage request)
+    private async Task<bool> TryLocallyAsync(RequestContext context, RequestHeader header, IWireMessage request)
     {
         var attempt = await LocalRequest.RunAsync(handler, context.Client, header, request, time);
         if (attempt.FirstError == ErrorCode.NotController) return false;
-        context.Note(attempt.FirstError);
+        context.RecordError(attempt.FirstError);
         if (attempt.Response is { } response) Respond(context, response);
         else context.CloseConnection();
         return true;
     }
 
-    private async Task ForwardAsync(RequestContext context, RequestHeader header, IWireMessage request, bool isRepeated)
+    private async Task ForwardAsync(RequestContext context, RequestHeader header, IWireMessage request, bool isRetry)
     {
         var (before, started) = (cluster.Image, time.GetTimestamp());
-        using var patience = new CancellationTokenSource(ControllerTimeouts.Of(request) + TravelMax, time);
+        using var deadline = new CancellationTokenSource(ControllerTimeouts.Of(request) + NetworkAllowance, time);
         var call = ForwardedRequest.Write(context.Client, header, request);
-        var answer = await cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, patience.Token);
-        var (firstError, response) = ForwardedRequest.ReadAnswer(answer.Bytes, context.Api, context.Version);
-        await cluster.LedAsync(before, GrownBy(response), ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(request), time.GetElapsedTime(started)));
-        if (isRepeated || answer.IsRepeated)
+        var reply = await cluster.CallControllerAsync(PeerCallKind.ForwardRequest, call, deadline.Token);
+        var (firstError, response) = ForwardedRequest.ReadResponse(reply.Bytes, context.Api, context.Version);
+        await cluster.WaitForLeadersAsync(before, TopicsWithNewPartitions(response), ControllerTimeouts.RemainingLeaderWait(ControllerTimeouts.Of(request), time.GetElapsedTime(started)));
+        if (isRetry || reply.IsRetried)
         {
-            if (RetriedRequestErrors.Settle(request, response, quorum.Status.Configuration)) firstError = ErrorCode.None;
-            else if (RetriedRequestErrors.Doubt(response)) firstError = ErrorCode.RequestTimedOut;
+            if (RetriedRequestErrors.TryResolveVoterChange(request, response, quorum.Status.Configuration)) firstError = ErrorCode.None;
+            else if (RetriedRequestErrors.ReplaceAmbiguousErrors(response)) firstError = ErrorCode.RequestTimedOut;
         }
 
-        context.Note(firstError);
+        context.RecordError(firstError);
         Respond(context, response);
     }
 
     /// <summary>Sends the response and applies its throttle time (controller mutation quota) to the client's connection on this broker.</summary>
     private void Respond(RequestContext context, IWireMessage response)
     {
-        if (response is IThrottledResponse { ThrottleTimeMs: > 0 and var pauseMs })
-            quotas.Pause(context, ClientQuota.Mutations, TimeSpan.FromMilliseconds(pauseMs));
+        if (response is IThrottledResponse { ThrottleTimeMs: > 0 and var throttleMs })
+            quotas.Throttle(context, ClientQuota.Mutations, TimeSpan.FromMilliseconds(throttleMs));
         context.Respond(response);
     }
 
     /// <summary>Returns the topics that may have new partitions. The client's next request to this broker will need their leaders.</summary>
-    private static IEnumerable<string> GrownBy(IWireMessage response) => response switch
+    private static IEnumerable<string> TopicsWithNewPartitions(IWireMessage response) => response switch
     {
         CreateTopicsResponse creation => creation.Topics.Select(static row => row.Name),
         CreatePartitionsResponse growth => growth.Results.Select(static row => row.Name),
@@ -123,8 +123,8 @@ internal sealed class ControllerHandler(
 
     private void Fail(RequestContext context, IWireMessage request, ErrorCode error)
     {
-        context.Note(error);
-        if (handler.Refuse(context, request, error) is { } refusal) context.Respond(refusal);
+        context.RecordError(error);
+        if (handler.BuildErrorResponse(context, request, error) is { } rejection) context.Respond(rejection);
         else context.CloseConnection();
     }
 }

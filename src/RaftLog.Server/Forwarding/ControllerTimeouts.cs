@@ -10,12 +10,12 @@ internal static class ControllerTimeouts
     internal const int DefaultMs = 30_000;
 
     /// <summary>The maximum wait for new partitions' leaders. A healthy cluster elects them within milliseconds.</summary>
-    internal static readonly TimeSpan ForLeaders = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan LeaderWaitMax = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the smaller of <see cref="ForLeaders"/> and the client's timeout, minus <paramref name="elapsed"/>; never negative.</summary>
-    internal static TimeSpan LeftForLeaders(TimeSpan patience, TimeSpan elapsed)
+    /// <summary>Returns the smaller of <see cref="LeaderWaitMax"/> and the client's timeout, minus <paramref name="elapsed"/>; never negative.</summary>
+    internal static TimeSpan RemainingLeaderWait(TimeSpan timeout, TimeSpan elapsed)
     {
-        var left = (patience < ForLeaders ? patience : ForLeaders) - elapsed;
+        var left = (timeout < LeaderWaitMax ? timeout : LeaderWaitMax) - elapsed;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 

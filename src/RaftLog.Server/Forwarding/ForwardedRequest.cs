@@ -65,7 +65,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
     }
 
     /// <summary>Encodes the response to <paramref name="context"/>.</summary>
-    internal static ReadOnlyMemory<byte> WriteAnswer(RequestContext context, IWireMessage response)
+    internal static ReadOnlyMemory<byte> WriteResponse(RequestContext context, IWireMessage response)
     {
         var output = new ArrayBufferWriter<byte>(256);
         var writer = new KafkaWriter(output);
@@ -77,7 +77,7 @@ internal sealed record ForwardedRequest(ClientIdentity Client, RequestHeader Hea
 
     /// <summary>Decodes a response of the given API and version.</summary>
     /// <exception cref="InvalidDataException">The response is malformed.</exception>
-    internal static (ErrorCode FirstError, IWireMessage Response) ReadAnswer(ReadOnlyMemory<byte> bytes, ApiKey api, short version)
+    internal static (ErrorCode FirstError, IWireMessage Response) ReadResponse(ReadOnlyMemory<byte> bytes, ApiKey api, short version)
     {
         try
         {

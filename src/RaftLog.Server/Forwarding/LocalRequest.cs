@@ -8,7 +8,7 @@ namespace RaftLog.Server.Forwarding;
 /// <summary>Runs a request without a connection, so that the caller can inspect the response before a client receives it.</summary>
 internal sealed class LocalRequest : IResponseQueue
 {
-    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _completed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Runs <paramref name="handler"/> on behalf of <paramref name="client"/> and waits for the response.</summary>
     /// <remarks>
@@ -20,12 +20,12 @@ internal sealed class LocalRequest : IResponseQueue
         var attempt = new LocalRequest();
         var context = new RequestContext(attempt, client, header, time);
         handler.Handle(context, request);
-        await attempt._answered.Task;
+        await attempt._completed.Task;
         return context;
     }
 
     /// <inheritdoc/>
-    public void Completed(RequestContext request) => _answered.TrySetResult();
+    public void Completed(RequestContext request) => _completed.TrySetResult();
 
     /// <inheritdoc/>
     public void Retain(long bytes)

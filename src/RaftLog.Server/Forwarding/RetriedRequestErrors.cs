@@ -14,59 +14,59 @@ internal static class RetriedRequestErrors
 {
     /// <summary>Replaces errors that a successful first attempt could have caused with REQUEST_TIMED_OUT, because the outcome is unknown.</summary>
     /// <returns>True if any error was replaced.</returns>
-    internal static bool Doubt(IWireMessage response)
+    internal static bool ReplaceAmbiguousErrors(IWireMessage response)
     {
         var text = KafkaErrorMessages.Of(ErrorCode.RequestTimedOut);
-        var isInDoubt = false;
+        var isAmbiguous = false;
         switch (response)
         {
             case CreateTopicsResponse creation:
                 foreach (var row in creation.Topics)
                 {
-                    if (IsExplained(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+                    if (MayBeCausedByRetry(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 }
 
                 break;
             case DeleteTopicsResponse deletion:
                 foreach (var row in deletion.Responses)
                 {
-                    if (IsExplained(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+                    if (MayBeCausedByRetry(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 }
 
                 break;
             case CreatePartitionsResponse growth:
                 foreach (var row in growth.Results)
                 {
-                    if (IsExplained(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+                    if (MayBeCausedByRetry(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 }
 
                 break;
             case AlterUserScramCredentialsResponse users:
                 foreach (var row in users.Results)
                 {
-                    if (IsExplained(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+                    if (MayBeCausedByRetry(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 }
 
                 break;
-            case AlterPartitionReassignmentsResponse moves:
-                foreach (var row in moves.Responses.SelectMany(static topic => topic.Partitions))
+            case AlterPartitionReassignmentsResponse reassignments:
+                foreach (var row in reassignments.Responses.SelectMany(static topic => topic.Partitions))
                 {
-                    if (IsExplained(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+                    if (MayBeCausedByRetry(row.ErrorCode)) (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 }
 
                 break;
-            case UnregisterBrokerResponse row when IsExplained(row.ErrorCode):
-                (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+            case UnregisterBrokerResponse row when MayBeCausedByRetry(row.ErrorCode):
+                (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 break;
-            case AddRaftVoterResponse row when IsExplained(row.ErrorCode):
-                (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+            case AddRaftVoterResponse row when MayBeCausedByRetry(row.ErrorCode):
+                (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 break;
-            case RemoveRaftVoterResponse row when IsExplained(row.ErrorCode):
-                (row.ErrorCode, row.ErrorMessage, isInDoubt) = (ErrorCode.RequestTimedOut, text, true);
+            case RemoveRaftVoterResponse row when MayBeCausedByRetry(row.ErrorCode):
+                (row.ErrorCode, row.ErrorMessage, isAmbiguous) = (ErrorCode.RequestTimedOut, text, true);
                 break;
         }
 
-        return isInDoubt;
+        return isAmbiguous;
     }
 
     /// <summary>
@@ -74,16 +74,16 @@ internal static class RetriedRequestErrors
     /// controller removes itself as a voter.
     /// </summary>
     /// <returns>True if the response was changed.</returns>
-    internal static bool Settle(IWireMessage request, IWireMessage response, RaftConfiguration configuration)
+    internal static bool TryResolveVoterChange(IWireMessage request, IWireMessage response, RaftConfiguration configuration)
     {
         switch (request, response)
         {
-            case (AddRaftVoterRequest asked, AddRaftVoterResponse { ErrorCode: ErrorCode.DuplicateVoter } row)
-                when configuration.Voters.Contains(new Member(new NodeId(asked.VoterId), asked.VoterDirectoryId)):
+            case (AddRaftVoterRequest requested, AddRaftVoterResponse { ErrorCode: ErrorCode.DuplicateVoter } row)
+                when configuration.Voters.Contains(new Member(new NodeId(requested.VoterId), requested.VoterDirectoryId)):
                 (row.ErrorCode, row.ErrorMessage) = (ErrorCode.None, null);
                 return true;
-            case (RemoveRaftVoterRequest asked, RemoveRaftVoterResponse { ErrorCode: ErrorCode.VoterNotFound } row)
-                when !MetadataVoters.IsVoter(configuration, new NodeId(asked.VoterId)):
+            case (RemoveRaftVoterRequest requested, RemoveRaftVoterResponse { ErrorCode: ErrorCode.VoterNotFound } row)
+                when !MetadataVoters.IsVoter(configuration, new NodeId(requested.VoterId)):
                 (row.ErrorCode, row.ErrorMessage) = (ErrorCode.None, null);
                 return true;
             default:
@@ -91,7 +91,7 @@ internal static class RetriedRequestErrors
         }
     }
 
-    private static bool IsExplained(ErrorCode error) => error is ErrorCode.TopicAlreadyExists
+    private static bool MayBeCausedByRetry(ErrorCode error) => error is ErrorCode.TopicAlreadyExists
         or ErrorCode.UnknownTopicOrPartition or ErrorCode.UnknownTopicId
         or ErrorCode.InvalidPartitions
         or ErrorCode.NoReassignmentInProgress

@@ -22,28 +22,28 @@ internal sealed class ApiVersionsHandler(IClusterMetadata cluster, IRequestMetri
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._+");
 
     /// <inheritdoc/>
-    protected override ApiVersionsResponse Answer(RequestContext context, ApiVersionsRequest request)
+    protected override ApiVersionsResponse Process(RequestContext context, ApiVersionsRequest request)
     {
-        if (context.Version >= 3) NoteSoftware(context, request);
+        if (context.Version >= 3) RecordSoftware(context, request);
         var response = new ApiVersionsResponse { ApiKeys = table().Advertised() };
         if (context.Version >= 3) AddFeatures(response, context.Version);
         return response;
     }
 
     /// <inheritdoc/>
-    protected override ApiVersionsResponse Refuse(RequestContext context, ApiVersionsRequest request, ErrorCode error) =>
+    protected override ApiVersionsResponse BuildErrorResponse(RequestContext context, ApiVersionsRequest request, ErrorCode error) =>
         new() { ErrorCode = error, ApiKeys = table().Advertised() };
 
     /// <summary>Records the client software for diagnostics. The names become metric labels, so unusual names are ignored.</summary>
-    private void NoteSoftware(RequestContext context, ApiVersionsRequest request)
+    private void RecordSoftware(RequestContext context, ApiVersionsRequest request)
     {
         if (context.Client.Software is not null) return;
-        if (!IsPresentable(request.ClientSoftwareName) || !IsPresentable(request.ClientSoftwareVersion)) return;
+        if (!IsValidSoftwareText(request.ClientSoftwareName) || !IsValidSoftwareText(request.ClientSoftwareVersion)) return;
         context.Client.Software = (request.ClientSoftwareName, request.ClientSoftwareVersion);
-        metrics.SoftwareSeen(request.ClientSoftwareName, request.ClientSoftwareVersion);
+        metrics.SoftwareConnected(request.ClientSoftwareName, request.ClientSoftwareVersion);
     }
 
-    private static bool IsPresentable(string text) =>
+    private static bool IsValidSoftwareText(string text) =>
         text.Length is > 0 and <= SoftwareCharsMax && !text.AsSpan().ContainsAnyExcept(SoftwareChars);
 
     private void AddFeatures(ApiVersionsResponse response, short version)

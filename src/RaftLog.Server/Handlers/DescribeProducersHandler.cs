@@ -21,7 +21,7 @@ internal sealed class DescribeProducersHandler(
     : AsyncRequestHandler<DescribeProducersRequest, DescribeProducersResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<DescribeProducersResponse> AnswerAsync(RequestContext context, DescribeProducersRequest request)
+    protected override async Task<DescribeProducersResponse> ProcessAsync(RequestContext context, DescribeProducersRequest request)
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)
@@ -30,7 +30,7 @@ internal sealed class DescribeProducersHandler(
             foreach (var partition in topic.PartitionIndexes)
             {
                 var row = await DescribeAsync(context, topic.Name, partition);
-                context.Note(row.ErrorCode);
+                context.RecordError(row.ErrorCode);
                 rows.Partitions.Add(row);
             }
 
@@ -41,7 +41,7 @@ internal sealed class DescribeProducersHandler(
     }
 
     /// <inheritdoc/>
-    protected override DescribeProducersResponse Refuse(RequestContext context, DescribeProducersRequest request, ErrorCode error)
+    protected override DescribeProducersResponse BuildErrorResponse(RequestContext context, DescribeProducersRequest request, ErrorCode error)
     {
         var response = new DescribeProducersResponse();
         foreach (var topic in request.Topics)

@@ -38,7 +38,7 @@ internal sealed class FetchHandler(
         var plan = _sessions.Plan(request, context.Version);
         if (plan.Error != ErrorCode.None)
         {
-            context.Note(plan.Error);
+            context.RecordError(plan.Error);
             context.Respond(new FetchResponse { ErrorCode = plan.Error });
             return;
         }
@@ -47,11 +47,11 @@ internal sealed class FetchHandler(
         var image = cluster.Image;
         foreach (var target in plan.Targets) Resolve(context, image, target, replicaId >= 0);
         StaleMetadata.CheckLeaderships(cluster, plan.Targets);
-        new FetchOperation(operationDependencies, _sessions, context, request, plan, image.AccessRules).Start();
+        new FetchOperation(operationDependencies, _sessions, context, request, plan, image.Acls).Start();
     }
 
     /// <inheritdoc/>
-    protected override FetchResponse Refuse(RequestContext context, FetchRequest request, ErrorCode error) =>
+    protected override FetchResponse BuildErrorResponse(RequestContext context, FetchRequest request, ErrorCode error) =>
         FetchResponseBuilder.Failed(new FetchSessionCache(_options with { SessionsMax = 0 }, _time).Plan(Sessionless(request), context.Version), error);
 
     private static FetchRequest Sessionless(FetchRequest request)
@@ -61,24 +61,24 @@ internal sealed class FetchHandler(
         return request;
     }
 
-    private void Resolve(RequestContext context, MetadataImage image, FetchTarget target, bool posesAsReplica)
+    private void Resolve(RequestContext context, MetadataImage image, FetchTarget target, bool hasReplicaId)
     {
-        var error = Find(context, image, target.Query, posesAsReplica, out var topic, out var partition);
-        var isThere = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
-        target.Resolve(topic?.Name, isThere ? topic!.GroupOf(target.Query.Partition) : null, partition, error); // not null if isThere
+        var error = Find(context, image, target.Query, hasReplicaId, out var topic, out var partition);
+        var exists = error is ErrorCode.None or ErrorCode.NotLeaderOrFollower;
+        target.Resolve(topic?.Name, exists ? topic!.GroupOf(target.Query.Partition) : null, partition, error); // not null if isThere
     }
 
     private ErrorCode Find(
         RequestContext context,
         MetadataImage image,
         in FetchQuery query,
-        bool posesAsReplica,
+        bool hasReplicaId,
         out TopicImage? topic,
         out Partition? partition)
     {
         partition = null;
         topic = null;
-        if (posesAsReplica) return ErrorCode.TopicAuthorizationFailed;
+        if (hasReplicaId) return ErrorCode.TopicAuthorizationFailed;
         var isById = context.Version >= 13;
         var isKnown = isById ? image.TryGetTopic(query.TopicId, out topic) : image.TryGetTopic(query.TopicName, out topic);
         if (isById && !isKnown) return ErrorCode.UnknownTopicId;

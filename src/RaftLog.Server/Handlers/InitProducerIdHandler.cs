@@ -27,22 +27,22 @@ internal sealed class InitProducerIdHandler(
     private const short NoProducerEpoch = -1;
 
     /// <inheritdoc/>
-    protected override async Task<InitProducerIdResponse> AnswerAsync(RequestContext context, InitProducerIdRequest request)
+    protected override async Task<InitProducerIdResponse> ProcessAsync(RequestContext context, InitProducerIdRequest request)
     {
-        var refusal = Check(context, request);
-        if (refusal != ErrorCode.None) return Refuse(context, request, refusal);
+        var rejection = Check(context, request);
+        if (rejection != ErrorCode.None) return BuildErrorResponse(context, request, rejection);
         var (error, producer) = request.TransactionalId is { } id
             ? await Producers.DecideAsync(cluster, transactions, new InitProducer(id, new ProducerIdentity(request.ProducerId, request.ProducerEpoch), request.TransactionTimeoutMs))
             : await NewProducerAsync();
         return error == ErrorCode.None
             ? new InitProducerIdResponse { ProducerId = producer.Id, ProducerEpoch = producer.Epoch }
-            : Refuse(context, request, error);
+            : BuildErrorResponse(context, request, error);
     }
 
     /// <inheritdoc/>
-    protected override InitProducerIdResponse Refuse(RequestContext context, InitProducerIdRequest request, ErrorCode error)
+    protected override InitProducerIdResponse BuildErrorResponse(RequestContext context, InitProducerIdRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new InitProducerIdResponse { ErrorCode = error, ProducerId = NoProducerId, ProducerEpoch = NoProducerEpoch };
     }
 
@@ -55,7 +55,7 @@ internal sealed class InitProducerIdHandler(
     private ErrorCode Check(RequestContext context, InitProducerIdRequest request)
     {
         if (request.TransactionalId is "") return ErrorCode.InvalidRequest;
-        if (request.TransactionalId is { } id && !Producers.MayUse(authorizer, transactions, context, id)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (request.TransactionalId is { } id && !Producers.MayUseTransactionalId(authorizer, transactions, context, id)) return ErrorCode.TransactionalIdAuthorizationFailed;
         if (request.TransactionalId is null && !MayWrite(context)) return ErrorCode.ClusterAuthorizationFailed;
         var hasEpoch = request.ProducerEpoch != NoProducerEpoch;
         return context.Version >= 3 && (request.ProducerId != NoProducerId) != hasEpoch ? ErrorCode.InvalidRequest : ErrorCode.None;
@@ -63,6 +63,6 @@ internal sealed class InitProducerIdHandler(
 
     /// <summary>Write access to any topic implies IdempotentWrite (KP-85).</summary>
     private bool MayWrite(RequestContext context) =>
-        authorizer.AllowsCluster(context, AclOperation.IdempotentWrite, OnDenial.AskForOther)
-        || authorizer.AllowsSome(context, AclOperation.Write, AclResource.Topic);
+        authorizer.AllowsCluster(context, AclOperation.IdempotentWrite, OnDenial.TryAlternative)
+        || authorizer.AllowsAny(context, AclOperation.Write, AclResource.Topic);
 }

@@ -22,8 +22,8 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     /// <summary>Returns NONE if this replica can serve as the leader, otherwise the error for the client.</summary>
     internal static ErrorCode CheckLeader(in PartitionStatus status)
     {
-        if (status.Health == PartitionHealth.Closed) return ErrorCode.UnknownTopicOrPartition;
-        if (status.Health is PartitionHealth.Failed or PartitionHealth.Damaged) return ErrorCode.KafkaStorageError;
+        if (status.Health == ReplicaHealth.Closed) return ErrorCode.UnknownTopicOrPartition;
+        if (status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged) return ErrorCode.KafkaStorageError;
         return status.IsLeader ? ErrorCode.None : ErrorCode.NotLeaderOrFollower;
     }
 
@@ -48,7 +48,7 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     /// Returns the leader and its endpoint on the listener, or null if clients cannot reach a leader. A broker that has lost leadership never names
     /// itself: clients follow hints without backoff, and would spin until there is a successor.
     /// </summary>
-    internal LeaderHint? HintAt(RaftGroupId group, string listener)
+    internal LeaderHint? FindHint(RaftGroupId group, string listener)
     {
         var image = cluster.Image;
         var known = Of(image, group);
@@ -61,12 +61,12 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
     /// True when the partition has no leader and cannot elect one, because most voters are down or the last leader has lost its data directory.
     /// Metadata still advertises the last leader, so that clients find its successor sooner. Descriptions of the partition report it as leaderless.
     /// </summary>
-    internal bool IsOutOfReach(MetadataImage image, TopicImage topic, PartitionImage partition)
+    internal bool IsOffline(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         if (!partition.State.IsReported) return false;
         if (partitions.TryGet(topic.GroupOf(partition.Index), out var replica) && !replica.Status.Leader.IsNone) return false;
         var voters = partition.State.Voters;
-        return voters.Count(image.IsInUse) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsInUse(voter));
+        return voters.Count(image.IsReplicaLive) < VotesNeeded(partition) || voters.Any(voter => voter.Node == partition.Leader && !voter.IsWitness && !image.IsReplicaLive(voter));
     }
 
     /// <summary>Returns the minimum number of the last reported voters needed to elect a leader.</summary>
@@ -85,7 +85,7 @@ internal sealed class Leadership(IClusterMetadata cluster, IPartitionLookup part
         var status = replica.Status;
         var known = status.NewestLeaderEpoch > reported.Epoch ? new KnownLeader(status.NewestLeader, status.NewestLeaderEpoch) : reported;
         if (known.Leader != cluster.SelfId) return known;
-        var isBroken = status.Health is PartitionHealth.Failed or PartitionHealth.Damaged;
+        var isBroken = status.Health is ReplicaHealth.Failed or ReplicaHealth.Damaged;
         return (isBroken && !HasSuccessor(image, partition, known.Leader)) || (!status.IsLeader && cluster.IsStale) ? known with { Leader = NodeId.None } : known;
     }
 

@@ -39,17 +39,17 @@ internal sealed class ListOffsetsHandler(
     {
         var search = new Search(this, cluster, logger, context, request);
         var confirmed = search.ConfirmAsync(authorizer, partitions, time);
-        if (confirmed.IsCompletedSuccessfully) Go(search, context, request);
-        else _ = GoWhenAsync(confirmed, search, context, request);
+        if (confirmed.IsCompletedSuccessfully) RunSearch(search, context, request);
+        else _ = RunSearchAfterAsync(confirmed, search, context, request);
     }
 
     /// <inheritdoc/>
-    protected override ListOffsetsResponse Refuse(RequestContext context, ListOffsetsRequest request, ErrorCode error) =>
+    protected override ListOffsetsResponse BuildErrorResponse(RequestContext context, ListOffsetsRequest request, ErrorCode error) =>
         Build(request, (_, _) => Failed(error));
 
     private static ListOffsetsResponse Build(
         ListOffsetsRequest request,
-        Func<ListOffsetsRequest.ListOffsetsTopic, ListOffsetsRequest.ListOffsetsPartition, ListOffsetsResponse.ListOffsetsPartitionResponse> answer)
+        Func<ListOffsetsRequest.ListOffsetsTopic, ListOffsetsRequest.ListOffsetsPartition, ListOffsetsResponse.ListOffsetsPartitionResponse> buildRow)
     {
         var response = new ListOffsetsResponse();
         foreach (var topic in request.Topics)
@@ -57,7 +57,7 @@ internal sealed class ListOffsetsHandler(
             var rows = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name };
             foreach (var partition in topic.Partitions)
             {
-                var row = answer(topic, partition);
+                var row = buildRow(topic, partition);
                 row.PartitionIndex = partition.PartitionIndex;
                 rows.Partitions.Add(row);
             }
@@ -77,17 +77,17 @@ internal sealed class ListOffsetsHandler(
     /// <summary>True when the result depends on the high watermark.</summary>
     private static bool NeedsConfirmation(long timestamp) => timestamp is Latest or MaxTimestamp or >= 0;
 
-    private async Task GoWhenAsync(Task confirmed, Search search, RequestContext context, ListOffsetsRequest request)
+    private async Task RunSearchAfterAsync(Task confirmed, Search search, RequestContext context, ListOffsetsRequest request)
     {
         // Ignore exceptions: a failure leaves its partition unconfirmed.
         await confirmed.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        Go(search, context, request);
+        RunSearch(search, context, request);
     }
 
-    private void Go(Search search, RequestContext context, ListOffsetsRequest request)
+    private void RunSearch(Search search, RequestContext context, ListOffsetsRequest request)
     {
         if (!search.NeedsDisk) search.Execute();
-        else if (!blocking.TryRun(search)) context.Respond(Refuse(context, request, ErrorCode.RequestTimedOut));
+        else if (!blocking.TryRun(search)) context.Respond(BuildErrorResponse(context, request, ErrorCode.RequestTimedOut));
     }
 
     /// <summary>Returns the first API version that supports the given timestamp value.</summary>
@@ -101,30 +101,30 @@ internal sealed class ListOffsetsHandler(
         _ => short.MaxValue,
     };
 
-    private ListOffsetsResponse.ListOffsetsPartitionResponse Answer(
+    private ListOffsetsResponse.ListOffsetsPartitionResponse FindOffset(
         RequestContext context,
         ListOffsetsRequest request,
         MetadataImage image,
         string topicName,
-        ListOffsetsRequest.ListOffsetsPartition asked,
+        ListOffsetsRequest.ListOffsetsPartition requested,
         HashSet<Partition> confirmed)
     {
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
-        if (!image.TryGetTopic(topicName, out var topic) || (uint)asked.PartitionIndex >= (uint)topic.Partitions.Length)
+        if (!image.TryGetTopic(topicName, out var topic) || (uint)requested.PartitionIndex >= (uint)topic.Partitions.Length)
             return Failed(ErrorCode.UnknownTopicOrPartition);
-        if (context.Version < VersionOf(asked.Timestamp)) return Failed(ErrorCode.UnsupportedVersion);
-        if (!partitions.TryGet(topic.GroupOf(asked.PartitionIndex), out var partition))
+        if (context.Version < VersionOf(requested.Timestamp)) return Failed(ErrorCode.UnsupportedVersion);
+        if (!partitions.TryGet(topic.GroupOf(requested.PartitionIndex), out var partition))
             return Failed(ErrorCode.NotLeaderOrFollower);
         var status = partition.Status;
-        var error = Leadership.CheckEpoch(status, asked.CurrentLeaderEpoch);
+        var error = Leadership.CheckEpoch(status, requested.CurrentLeaderEpoch);
         if (error == ErrorCode.None) error = Leadership.CheckLeader(status);
         if (error != ErrorCode.None) return Failed(error);
-        if (NeedsConfirmation(asked.Timestamp) && !(status.CanServe && confirmed.Contains(partition)))
+        if (NeedsConfirmation(requested.Timestamp) && !(status.CanServe && confirmed.Contains(partition)))
             return Failed(ErrorCode.OffsetNotAvailable);
         try
         {
-            return Find(partition, status, asked.Timestamp, request.IsolationLevel == 1);
+            return Find(partition, status, requested.Timestamp, request.IsolationLevel == 1);
         }
         catch (Exception e) when (e is StorageFailedException or LogCorruptException)
         {
@@ -160,7 +160,7 @@ internal sealed class ListOffsetsHandler(
     private sealed class Search(ListOffsetsHandler handler, IClusterMetadata cluster, ILogger logger, RequestContext context, ListOffsetsRequest request) : IThreadPoolWorkItem
     {
         /// <summary>An upper bound on quorum confirmation. The Raft group normally times out first.</summary>
-        private static readonly TimeSpan ConfirmationMax = TimeSpan.FromSeconds(5);
+        private static readonly TimeSpan ConfirmationTimeout = TimeSpan.FromSeconds(5);
 
         private readonly HashSet<TopicPartition> _repeated = FindRepeated(request);
         private readonly List<(Partition Partition, Task<Offset?> Read)> _reads = [];
@@ -174,16 +174,16 @@ internal sealed class ListOffsetsHandler(
                 if (!image.TryGetTopic(topic.Name, out var known)) continue;
 
                 // Skip unauthorized topics: the confirmation delay would reveal that they exist.
-                if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.LeaveOut)) continue;
-                foreach (var asked in topic.Partitions)
+                if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit)) continue;
+                foreach (var requested in topic.Partitions)
                 {
-                    if (!NeedsConfirmation(asked.Timestamp) || !partitions.TryGet(known.GroupOf(asked.PartitionIndex), out var partition)) continue;
+                    if (!NeedsConfirmation(requested.Timestamp) || !partitions.TryGet(known.GroupOf(requested.PartitionIndex), out var partition)) continue;
                     if (partition.Status.IsLeader) _reads.Add((partition, partition.ConfirmReadAsync()));
                 }
             }
 
             var all = Task.WhenAll(_reads.Select(static read => read.Read));
-            return all.IsCompleted ? all : all.WaitAsync(ConfirmationMax, time);
+            return all.IsCompleted ? all : all.WaitAsync(ConfirmationTimeout, time);
         }
 
         internal bool NeedsDisk
@@ -209,18 +209,18 @@ internal sealed class ListOffsetsHandler(
                 var image = cluster.Image;
                 var confirmed = _reads.Where(static read => read.Read is { IsCompletedSuccessfully: true, Result: not null })
                     .Select(static read => read.Partition).ToHashSet();
-                context.Respond(Build(request, (topic, partition) => Answer(image, topic, partition, confirmed)));
+                context.Respond(Build(request, (topic, partition) => FindOffset(image, topic, partition, confirmed)));
             }
 #pragma warning disable CA1031 // The request's exception boundary on the continuation thread.
             catch (Exception e)
 #pragma warning restore CA1031
             {
                 Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-                HandlerFailure.Answer(handler, context, request);
+                HandlerFailure.Respond(handler, context, request);
             }
         }
 
-        private ListOffsetsResponse.ListOffsetsPartitionResponse Answer(
+        private ListOffsetsResponse.ListOffsetsPartitionResponse FindOffset(
             MetadataImage image,
             ListOffsetsRequest.ListOffsetsTopic topic,
             ListOffsetsRequest.ListOffsetsPartition partition,
@@ -229,8 +229,8 @@ internal sealed class ListOffsetsHandler(
             // KP-4: duplicate entries for a partition are ambiguous.
             var row = _repeated.Contains(new TopicPartition(topic.Name, partition.PartitionIndex))
                 ? Failed(ErrorCode.InvalidRequest)
-                : handler.Answer(context, request, image, topic.Name, partition, confirmed);
-            context.Note(row.ErrorCode);
+                : handler.FindOffset(context, request, image, topic.Name, partition, confirmed);
+            context.RecordError(row.ErrorCode);
             return row;
         }
 

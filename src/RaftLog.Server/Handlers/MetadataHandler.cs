@@ -15,7 +15,7 @@ namespace RaftLog.Server.Handlers;
 /// Returns the brokers on the request's listener, and topics with their leaders and epochs. The advertised controller is a broker that clients can
 /// reach, since any broker forwards. v1 controller; v4 auto-creation flag; v7 leader epoch; v8 authorized operations; v9 flexible; v10 topic ids; v12
 /// lookup by id. The request waits for auto-creation, so the first response already lists the partitions. If that takes longer than
-/// <see cref="CreationWait"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
+/// <see cref="CreationTimeout"/>, it returns UNKNOWN_TOPIC_OR_PARTITION, as Kafka always does, and the client retries.
 /// </remarks>
 internal sealed class MetadataHandler(
     IAuthorizer authorizer,
@@ -33,18 +33,18 @@ internal sealed class MetadataHandler(
     /// </summary>
     private const int CreatedPartitionsMax = 1000;
 
-    private static readonly TimeSpan CreationWait = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
     protected override Task<Func<MetadataResponse>> PrepareAsync(RequestContext context, MetadataRequest request)
     {
-        var refusals = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
-        var missing = TopicsToCreate(context, request, refusals);
-        return missing.Count == 0 ? Task.FromResult(() => Answer(context, request, refusals)) : CreateAsync(context, request, missing, refusals);
+        var rejections = new Dictionary<string, ErrorCode>(StringComparer.Ordinal);
+        var missing = TopicsToCreate(context, request, rejections);
+        return missing.Count == 0 ? Task.FromResult(() => BuildResponse(context, request, rejections)) : CreateAsync(context, request, missing, rejections);
     }
 
     /// <inheritdoc/>
-    protected override MetadataResponse Refuse(RequestContext context, MetadataRequest request, ErrorCode error)
+    protected override MetadataResponse BuildErrorResponse(RequestContext context, MetadataRequest request, ErrorCode error)
     {
         var response = NewResponse(context, request, cluster.Image);
         if (context.Version >= 13) response.ErrorCode = error;
@@ -53,29 +53,29 @@ internal sealed class MetadataHandler(
     }
 
     private async Task<Func<MetadataResponse>> CreateAsync(
-        RequestContext context, MetadataRequest request, List<string> missing, Dictionary<string, ErrorCode> refusals)
+        RequestContext context, MetadataRequest request, List<string> missing, Dictionary<string, ErrorCode> rejections)
     {
         try
         {
-            foreach (var (name, result) in await CreateAndSettleAsync(context, missing).WaitAsync(CreationWait, time))
+            foreach (var (name, result) in await CreateAndRefundQuotaAsync(context, missing).WaitAsync(CreationTimeout, time))
             {
-                if (result.Error != ErrorCode.None) refusals[name] = ErrorOfCreation(result.Error);
+                if (result.Error != ErrorCode.None) rejections[name] = ErrorOfCreation(result.Error);
             }
         }
         catch (Exception e) when (e is TimeoutException or MetadataUnavailableException)
         {
             // Retriable, and the topic may be there when the client asks again.
-            foreach (var name in missing) refusals[name] = ErrorCode.UnknownTopicOrPartition;
+            foreach (var name in missing) rejections[name] = ErrorCode.UnknownTopicOrPartition;
         }
 
-        return () => Answer(context, request, refusals);
+        return () => BuildResponse(context, request, rejections);
     }
 
     /// <summary>
     /// Auto-creates topics. Clients retry until a topic exists, so only the request that created it is charged mutation quota, even if its response
     /// was already sent.
     /// </summary>
-    private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndSettleAsync(RequestContext context, List<string> missing)
+    private async Task<IReadOnlyDictionary<string, CreateTopicResult>> CreateAndRefundQuotaAsync(RequestContext context, List<string> missing)
     {
         var partitions = cluster.Configs.BrokerSettings(cluster.Image).NumPartitions;
         var notCreated = missing.Count;
@@ -85,7 +85,7 @@ internal sealed class MetadataHandler(
         }
         finally
         {
-            new MutationQuota(quotas, context, strictFrom: 0).GiveBack(notCreated * partitions);
+            new MutationQuota(quotas, context, strictFrom: 0).Refund(notCreated * partitions);
         }
 
         void Created(string name)
@@ -102,8 +102,8 @@ internal sealed class MetadataHandler(
         _ => ErrorCode.UnknownTopicOrPartition,
     };
 
-    /// <summary>Returns the missing topics to auto-create. Adds those that the client may not create to <paramref name="refusals"/>.</summary>
-    private List<string> TopicsToCreate(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
+    /// <summary>Returns the missing topics to auto-create. Adds those that the client may not create to <paramref name="rejections"/>.</summary>
+    private List<string> TopicsToCreate(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> rejections)
     {
         List<string> missing = [];
         var image = cluster.Image;
@@ -116,9 +116,9 @@ internal sealed class MetadataHandler(
             if (missing.Count == topicsMax) break;
             if (topic.Name is not { } name || topic.TopicId != Guid.Empty || image.TryGetTopic(name, out _)) continue;
             if (TopicNames.Check(name) is not null) continue;
-            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut)) continue; // reported by DescribeByName
-            if (!MayCreate(context, name)) refusals[name] = ErrorCode.TopicAuthorizationFailed;
-            else if (quota.Veto(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null) refusals[name] = ErrorCode.UnknownTopicOrPartition; // retriable
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit)) continue; // reported by DescribeByName
+            if (!MayCreate(context, name)) rejections[name] = ErrorCode.TopicAuthorizationFailed;
+            else if (quota.Charge(name, cluster.Configs.BrokerSettings(image).NumPartitions) is not null) rejections[name] = ErrorCode.UnknownTopicOrPartition; // retriable
             else missing.Add(name);
         }
 
@@ -126,16 +126,16 @@ internal sealed class MetadataHandler(
     }
 
     private bool MayCreate(RequestContext context, string name) =>
-        authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther)
+        authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.TryAlternative)
         || authorizer.AllowsTopic(context, AclOperation.Create, name);
 
-    private MetadataResponse Answer(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> refusals)
+    private MetadataResponse BuildResponse(RequestContext context, MetadataRequest request, Dictionary<string, ErrorCode> rejections)
     {
         var image = cluster.Image;
         var response = NewResponse(context, request, image);
         var asksForAll = request.Topics is null || (context.Version == 0 && request.Topics.Count == 0);
         if (asksForAll) AddAll(context, request, image, response);
-        else foreach (var topic in request.Topics!) response.Topics.Add(AnswerOne(context, request, image, topic, refusals)); // asksForAll covers null
+        else foreach (var topic in request.Topics!) response.Topics.Add(DescribeRequested(context, request, image, topic, rejections)); // asksForAll covers null
         StaleMetadata.CloseIfClientIsStuck(
             cluster, time, context, response.Topics.SelectMany(static topic => topic.Partitions.Select(static p => p.ErrorCode).Append(topic.ErrorCode)));
         return response;
@@ -149,7 +149,7 @@ internal sealed class MetadataHandler(
             ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
             ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
                 ? AuthorizedOperations.OnCluster(authorizer, context)
-                : AuthorizedOperations.NotAsked,
+                : AuthorizedOperations.NotRequested,
         };
 
         // All brokers are fenced while the whole cluster stops. librdkafka forgets every broker that is not listed, and with none left it never reconnects.
@@ -173,58 +173,58 @@ internal sealed class MetadataHandler(
         foreach (var topic in image.TopicsByName.Values)
         {
             // When listing all topics, silently omit those that the client may not describe (KP-85).
-            if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.LeaveOut)) continue;
+            if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name, OnDenial.Omit)) continue;
             response.Topics.Add(Describe(context, request, image, topic));
         }
     }
 
-    private MetadataResponse.Topic AnswerOne(
+    private MetadataResponse.Topic DescribeRequested(
         RequestContext context,
         MetadataRequest request,
         MetadataImage image,
-        MetadataRequest.Topic asked,
-        Dictionary<string, ErrorCode> refusals)
+        MetadataRequest.Topic requested,
+        Dictionary<string, ErrorCode> rejections)
     {
-        var answer = asked.TopicId != Guid.Empty
-            ? AnswerById(context, request, image, asked)
-            : AnswerByName(context, request, image, asked.Name, refusals);
-        context.Note(answer.ErrorCode);
-        return answer;
+        var response = requested.TopicId != Guid.Empty
+            ? DescribeById(context, request, image, requested)
+            : DescribeByName(context, request, image, requested.Name, rejections);
+        context.RecordError(response.ErrorCode);
+        return response;
     }
 
-    private MetadataResponse.Topic AnswerById(
-        RequestContext context, MetadataRequest request, MetadataImage image, MetadataRequest.Topic asked)
+    private MetadataResponse.Topic DescribeById(
+        RequestContext context, MetadataRequest request, MetadataImage image, MetadataRequest.Topic requested)
     {
-        if (context.Version < 12) return Failed(context, asked.Name, asked.TopicId, ErrorCode.UnknownTopicId);
-        if (!image.TryGetTopic(asked.TopicId, out var topic)) return Failed(context, null, asked.TopicId, ErrorCode.UnknownTopicId);
+        if (context.Version < 12) return Failed(context, requested.Name, requested.TopicId, ErrorCode.UnknownTopicId);
+        if (!image.TryGetTopic(requested.TopicId, out var topic)) return Failed(context, null, requested.TopicId, ErrorCode.UnknownTopicId);
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, topic.Name))
-            return Failed(context, null, asked.TopicId, ErrorCode.TopicAuthorizationFailed);
+            return Failed(context, null, requested.TopicId, ErrorCode.TopicAuthorizationFailed);
         return Describe(context, request, image, topic);
     }
 
-    private MetadataResponse.Topic AnswerByName(
-        RequestContext context, MetadataRequest request, MetadataImage image, string? name, Dictionary<string, ErrorCode> refusals)
+    private MetadataResponse.Topic DescribeByName(
+        RequestContext context, MetadataRequest request, MetadataImage image, string? name, Dictionary<string, ErrorCode> rejections)
     {
         if (name is null || TopicNames.Check(name) is not null) return Failed(context, name, Guid.Empty, ErrorCode.InvalidTopicException);
         if (!authorizer.AllowsTopic(context, AclOperation.Describe, name))
             return Failed(context, name, Guid.Empty, ErrorCode.TopicAuthorizationFailed);
         if (image.TryGetTopic(name, out var topic)) return Describe(context, request, image, topic);
-        return Failed(context, name, Guid.Empty, refusals.GetValueOrDefault(name, ErrorCode.UnknownTopicOrPartition));
+        return Failed(context, name, Guid.Empty, rejections.GetValueOrDefault(name, ErrorCode.UnknownTopicOrPartition));
     }
 
     private MetadataResponse.Topic Describe(RequestContext context, MetadataRequest request, MetadataImage image, TopicImage topic)
     {
-        var answer = new MetadataResponse.Topic
+        var response = new MetadataResponse.Topic
         {
             Name = topic.Name,
             TopicId = topic.Id,
             IsInternal = topic.IsInternal,
             TopicAuthorizedOperations = request.IncludeTopicAuthorizedOperations
                 ? AuthorizedOperations.OnTopic(authorizer, context, topic.Name)
-                : AuthorizedOperations.NotAsked,
+                : AuthorizedOperations.NotRequested,
         };
-        foreach (var partition in topic.Partitions) answer.Partitions.Add(Describe(context, image, topic, partition));
-        return answer;
+        foreach (var partition in topic.Partitions) response.Partitions.Add(Describe(context, image, topic, partition));
+        return response;
     }
 
     private MetadataResponse.Partition Describe(
@@ -245,5 +245,5 @@ internal sealed class MetadataHandler(
 
     /// <summary>Builds an error row. An unknown name is null, or empty before v12, where it is not nullable.</summary>
     private static MetadataResponse.Topic Failed(RequestContext context, string? name, Guid id, ErrorCode error) =>
-        new() { ErrorCode = error, Name = name ?? (context.Version >= 12 ? null : ""), TopicId = id, TopicAuthorizedOperations = AuthorizedOperations.NotAsked };
+        new() { ErrorCode = error, Name = name ?? (context.Version >= 12 ? null : ""), TopicId = id, TopicAuthorizedOperations = AuthorizedOperations.NotRequested };
 }

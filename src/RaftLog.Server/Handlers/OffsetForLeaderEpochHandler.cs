@@ -19,21 +19,21 @@ internal sealed class OffsetForLeaderEpochHandler(
     : SyncRequestHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
     /// <inheritdoc/>
-    protected override OffsetForLeaderEpochResponse Answer(RequestContext context, OffsetForLeaderEpochRequest request) =>
+    protected override OffsetForLeaderEpochResponse Process(RequestContext context, OffsetForLeaderEpochRequest request) =>
         Build(request, (topic, partition) =>
         {
-            var row = Answer(context, topic, partition);
-            context.Note(row.ErrorCode);
+            var row = Process(context, topic, partition);
+            context.RecordError(row.ErrorCode);
             return row;
         });
 
     /// <inheritdoc/>
-    protected override OffsetForLeaderEpochResponse Refuse(RequestContext context, OffsetForLeaderEpochRequest request, ErrorCode error) =>
+    protected override OffsetForLeaderEpochResponse BuildErrorResponse(RequestContext context, OffsetForLeaderEpochRequest request, ErrorCode error) =>
         Build(request, (_, _) => Failed(error));
 
     private static OffsetForLeaderEpochResponse Build(
         OffsetForLeaderEpochRequest request,
-        Func<string, OffsetForLeaderEpochRequest.OffsetForLeaderPartition, OffsetForLeaderEpochResponse.EpochEndOffset> answer)
+        Func<string, OffsetForLeaderEpochRequest.OffsetForLeaderPartition, OffsetForLeaderEpochResponse.EpochEndOffset> buildRow)
     {
         var response = new OffsetForLeaderEpochResponse();
         foreach (var topic in request.Topics)
@@ -41,7 +41,7 @@ internal sealed class OffsetForLeaderEpochHandler(
             var rows = new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult { Topic = topic.Topic };
             foreach (var partition in topic.Partitions)
             {
-                var row = answer(topic.Topic, partition);
+                var row = buildRow(topic.Topic, partition);
                 row.Partition = partition.Partition;
                 rows.Partitions.Add(row);
             }
@@ -54,21 +54,21 @@ internal sealed class OffsetForLeaderEpochHandler(
 
     private static OffsetForLeaderEpochResponse.EpochEndOffset Failed(ErrorCode error) => new() { ErrorCode = error };
 
-    private OffsetForLeaderEpochResponse.EpochEndOffset Answer(
-        RequestContext context, string topicName, OffsetForLeaderEpochRequest.OffsetForLeaderPartition asked)
+    private OffsetForLeaderEpochResponse.EpochEndOffset Process(
+        RequestContext context, string topicName, OffsetForLeaderEpochRequest.OffsetForLeaderPartition requested)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.AskForOther)
+        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.TryAlternative)
             && !authorizer.AllowsTopic(context, AclOperation.Describe, topicName))
             return Failed(ErrorCode.TopicAuthorizationFailed);
-        if (!cluster.Image.TryGetTopic(topicName, out var topic) || (uint)asked.Partition >= (uint)topic.Partitions.Length)
+        if (!cluster.Image.TryGetTopic(topicName, out var topic) || (uint)requested.Partition >= (uint)topic.Partitions.Length)
             return Failed(ErrorCode.UnknownTopicOrPartition);
-        if (!partitions.TryGet(topic.GroupOf(asked.Partition), out var partition))
+        if (!partitions.TryGet(topic.GroupOf(requested.Partition), out var partition))
             return Failed(ErrorCode.NotLeaderOrFollower);
         var status = partition.Status;
-        var error = Leadership.CheckEpoch(status, asked.CurrentLeaderEpoch);
+        var error = Leadership.CheckEpoch(status, requested.CurrentLeaderEpoch);
         if (error == ErrorCode.None) error = Leadership.CheckLeader(status);
         if (error != ErrorCode.None) return Failed(error);
-        var end = partition.EndOfEpoch(new Term(asked.LeaderEpoch));
+        var end = partition.EndOfEpoch(new Term(requested.LeaderEpoch));
         return new OffsetForLeaderEpochResponse.EpochEndOffset { LeaderEpoch = end.Term.Value, EndOffset = end.EndOffset.Value };
     }
 }

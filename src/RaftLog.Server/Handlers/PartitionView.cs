@@ -49,7 +49,7 @@ internal readonly record struct PartitionView(
         if (!partition.State.InSync.Contains(replica)) return false;
         foreach (var voter in partition.State.Voters)
         {
-            if (voter.Node == replica && !voter.IsWitness && image.IsInUse(voter)) return true;
+            if (voter.Node == replica && !voter.IsWitness && image.IsReplicaLive(voter)) return true;
         }
 
         return false;

@@ -6,8 +6,8 @@ namespace RaftLog.Server.Handlers;
 /// <remarks>An expression that exceeds a small budget starts again in a second queue, so that cheap expressions do not wait for expensive ones.</remarks>
 internal sealed class PatternQueue
 {
-    private readonly Lane _cheap = new(stepsMax: 2_000_000, queuedMax: 128);
-    private readonly Lane _expensive = new(stepsMax: 100_000_000, queuedMax: 8);
+    private readonly MatchQueue _cheap = new(stepsMax: 2_000_000, queuedMax: 128);
+    private readonly MatchQueue _expensive = new(stepsMax: 100_000_000, queuedMax: 8);
 
     /// <summary>Matches an expression against names, which are enumerated on the pool, possibly twice. Returns null when the queue is full.</summary>
     internal async Task<PatternResult?> MatchAsync(string pattern, IEnumerable<string> names)
@@ -16,7 +16,7 @@ internal sealed class PatternQueue
         return result is { IsOverBudget: true } ? await _expensive.MatchAsync(pattern, names) : result;
     }
 
-    private sealed class Lane(long stepsMax, int queuedMax)
+    private sealed class MatchQueue(long stepsMax, int queuedMax)
     {
         private readonly TaskScheduler _scheduler = new ConcurrentExclusiveSchedulerPair(TaskScheduler.Default, maxConcurrencyLevel: 1, maxItemsPerTask: 1).ExclusiveScheduler;
         private int _queued;

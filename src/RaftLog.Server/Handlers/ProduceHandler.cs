@@ -36,27 +36,27 @@ internal sealed class ProduceHandler(
     /// <summary>The only client id that may write to internal topics, as in Kafka.</summary>
     private const string AdminClientId = "__admin_client";
 
-    private const short JoinsByWritingFromVersion = 12;
+    private const short TransactionV2FromVersion = 12;
     private const short TopicIdsFromVersion = 13;
 
-    private static readonly BatchRejection Unauthorized = Plain(ErrorCode.TopicAuthorizationFailed);
-    private static readonly BatchRejection UnknownTopic = Plain(ErrorCode.UnknownTopicOrPartition);
-    private static readonly BatchRejection UnknownTopicId = Plain(ErrorCode.UnknownTopicId);
-    private static readonly BatchRejection NotLeader = Plain(ErrorCode.NotLeaderOrFollower);
+    private static readonly BatchRejection Unauthorized = DefaultRejection(ErrorCode.TopicAuthorizationFailed);
+    private static readonly BatchRejection UnknownTopic = DefaultRejection(ErrorCode.UnknownTopicOrPartition);
+    private static readonly BatchRejection UnknownTopicId = DefaultRejection(ErrorCode.UnknownTopicId);
+    private static readonly BatchRejection NotLeader = DefaultRejection(ErrorCode.NotLeaderOrFollower);
     private static readonly BatchRejection InternalTopic =
         new(ErrorCode.InvalidTopicException, "Clients may not write to internal topics.");
 
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ProduceRequest request)
     {
-        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
+        var builder = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
         var acks = request.Acks switch
         {
             0 => AckLevel.None,
             1 => AckLevel.Leader,
             _ => AckLevel.Quorum,
         };
-        var operation = new ProduceOperation(context, acks, answers, operationDependencies);
+        var operation = new ProduceOperation(context, acks, builder, operationDependencies);
         var image = cluster.Image;
         var nowMs = calendar.GetUtcNow().ToUnixTimeMilliseconds();
         var verifier = VerifierOf(context, request);
@@ -65,12 +65,12 @@ internal sealed class ProduceHandler(
         {
             foreach (var topic in request.TopicData)
             {
-                var refusal = RefusalOf(context, request, topic, image, out var found);
+                var rejection = RejectionOf(context, request, topic, image, out var found);
                 foreach (var partition in topic.PartitionData)
                 {
-                    if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length) answers.Locate(slot, found.GroupOf(partition.Index));
-                    if (refusal is not null) operation.Refused(slot, refusal);
-                    else Post(context, found!, partition, acks, verifier, operation, answers, slot, nowMs); // not null unless rejected
+                    if (found is not null && (uint)partition.Index < (uint)found.Partitions.Length) builder.SetGroup(slot, found.GroupOf(partition.Index));
+                    if (rejection is not null) operation.Rejected(slot, rejection);
+                    else Post(context, found!, partition, acks, verifier, operation, builder, slot, nowMs); // not null unless rejected
                     slot++;
                 }
             }
@@ -85,25 +85,25 @@ internal sealed class ProduceHandler(
     }
 
     /// <inheritdoc/>
-    protected override ProduceResponse? Refuse(RequestContext context, ProduceRequest request, ErrorCode error)
+    protected override ProduceResponse? BuildErrorResponse(RequestContext context, ProduceRequest request, ErrorCode error)
     {
         if (request.Acks == 0) return null;
-        var answers = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
-        for (var slot = 0; slot < answers.Slots; slot++) answers.Refused(slot, Plain(error));
-        return answers.Response;
+        var builder = new ProduceResponseBuilder(request, context.Version, context.Client.Listener, leadership, partitions, cluster.SelfId);
+        for (var slot = 0; slot < builder.Slots; slot++) builder.Rejected(slot, DefaultRejection(error));
+        return builder.Response;
     }
 
     /// <summary>Returns null if the request is not allowed to contain transactional batches.</summary>
     private ProduceVerifier? VerifierOf(RequestContext context, ProduceRequest request) =>
-        request.TransactionalId is { Length: > 0 } id && Producers.MayUse(authorizer, transactions, context, id)
-            ? new ProduceVerifier(transactions, id, adds: context.Version >= JoinsByWritingFromVersion)
+        request.TransactionalId is { Length: > 0 } id && Producers.MayUseTransactionalId(authorizer, transactions, context, id)
+            ? new ProduceVerifier(transactions, id, adds: context.Version >= TransactionV2FromVersion)
             : null;
 
     /// <summary>Returns the error that applies to the whole topic, or null if there is none.</summary>
-    private BatchRejection? RefusalOf(
+    private BatchRejection? RejectionOf(
         RequestContext context,
         ProduceRequest request,
-        ProduceRequest.TopicProduceData asked,
+        ProduceRequest.TopicProduceData requested,
         MetadataImage image,
         out TopicImage? topic)
     {
@@ -111,10 +111,10 @@ internal sealed class ProduceHandler(
         if (request.Acks is < -1 or > 1)
             return new BatchRejection(ErrorCode.InvalidRequiredAcks, $"Required acks must be -1, 0 or 1, but the request has {request.Acks}.");
         var isKnown = context.Version >= TopicIdsFromVersion
-            ? image.TryGetTopic(asked.TopicId, out topic)
-            : image.TryGetTopic(asked.Name, out topic);
+            ? image.TryGetTopic(requested.TopicId, out topic)
+            : image.TryGetTopic(requested.Name, out topic);
         if (!isKnown && context.Version >= TopicIdsFromVersion) return UnknownTopicId;
-        if (!authorizer.AllowsTopic(context, AclOperation.Write, topic?.Name ?? asked.Name)) return Unauthorized;
+        if (!authorizer.AllowsTopic(context, AclOperation.Write, topic?.Name ?? requested.Name)) return Unauthorized;
         if (!isKnown) return UnknownTopic;
         return topic!.IsInternal && context.ClientId != AdminClientId ? InternalTopic : null; // not null if isKnown
     }
@@ -122,43 +122,43 @@ internal sealed class ProduceHandler(
     private void Post(
         RequestContext context,
         TopicImage topic,
-        ProduceRequest.PartitionProduceData asked,
+        ProduceRequest.PartitionProduceData requested,
         AckLevel acks,
         ProduceVerifier? verifier,
         ProduceOperation operation,
-        ProduceResponseBuilder answers,
+        ProduceResponseBuilder builder,
         int slot,
         long nowMs)
     {
-        if ((uint)asked.Index >= (uint)topic.Partitions.Length)
+        if ((uint)requested.Index >= (uint)topic.Partitions.Length)
         {
-            operation.Refused(slot, UnknownTopic);
+            operation.Rejected(slot, UnknownTopic);
             return;
         }
 
-        var group = topic.GroupOf(asked.Index);
-        if (!TryFind(group, asked, out var partition))
+        var group = topic.GroupOf(requested.Index);
+        if (!TryFind(group, requested, out var partition))
         {
-            operation.Refused(slot, NotLeader);
+            operation.Rejected(slot, NotLeader);
             return;
         }
 
-        var records = asked.Records.Bytes.Span;
-        var refusal = BatchAdmission.Admit(
+        var records = requested.Records.Bytes.Span;
+        var rejection = BatchAdmission.Admit(
             new ReceivedRecords(records, context.Frame, payloads),
-            new TopicPartition(topic.Name, asked.Index),
+            new TopicPartition(topic.Name, requested.Index),
             cluster.Configs.TopicSettings(cluster.Image, topic),
             context.Version,
             topic.IsInternal ? null : verifier,
             nowMs,
             operation.DecompressedBytesMax,
-            answers.RecordErrorsRoom,
+            builder.RecordErrorsLeft,
             out var batch,
             out var summary);
         operation.Validated(records.Length, summary.DecompressedBytes);
-        if (refusal is not null)
+        if (rejection is not null)
         {
-            operation.Refused(slot, refusal);
+            operation.Rejected(slot, rejection);
             return;
         }
 
@@ -170,12 +170,12 @@ internal sealed class ProduceHandler(
     /// Finds the local partition, or records the rejection. The partition may open and become leader a moment later, and later batches must not
     /// overtake this batch's retry.
     /// </summary>
-    private bool TryFind(RaftGroupId group, ProduceRequest.PartitionProduceData asked, [NotNullWhen(true)] out Partition? partition)
+    private bool TryFind(RaftGroupId group, ProduceRequest.PartitionProduceData requested, [NotNullWhen(true)] out Partition? partition)
     {
         if (partitions.TryGet(group, out partition)) return true;
-        if (asked.Records.Bytes.Length >= RecordBatchHeader.Bytes) partitions.NoteRefusal(group, new RecordBatchHeader(asked.Records.Bytes.Span));
+        if (requested.Records.Bytes.Length >= RecordBatchHeader.Bytes) partitions.RecordRejectedBatch(group, new RecordBatchHeader(requested.Records.Bytes.Span));
         return partitions.TryGet(group, out partition);
     }
 
-    private static BatchRejection Plain(ErrorCode error) => new(error, error.DefaultMessage());
+    private static BatchRejection DefaultRejection(ErrorCode error) => new(error, error.DefaultMessage());
 }

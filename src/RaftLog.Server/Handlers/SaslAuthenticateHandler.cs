@@ -15,24 +15,24 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
     : AsyncRequestHandler<SaslAuthenticateRequest, SaslAuthenticateResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<SaslAuthenticateResponse> AnswerAsync(RequestContext context, SaslAuthenticateRequest request)
+    protected override async Task<SaslAuthenticateResponse> ProcessAsync(RequestContext context, SaslAuthenticateRequest request)
     {
-        if (context.Client.Login is not { } login)
+        if (context.Client.Sasl is not { } authenticator)
         {
             Connections.Log.SaslRefused(Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
             return Fail(context, ErrorCode.IllegalSaslState);
         }
 
         var token = request.AuthBytes.ToArray();
-        SaslTokenResponse answer;
+        SaslTokenResponse response;
         try
         {
-            answer = await login.AnswerAsync(token);
+            response = await authenticator.AuthenticateAsync(token);
         }
         catch (OperationCanceledException)
         {
             // The client disconnected while waiting. This is not an authentication failure and needs no response.
-            context.EndsWith = ConnectionCloseReason.ByClient;
+            context.CloseReason = ConnectionCloseReason.ByClient;
             context.CloseConnection();
             return Fail(context, ErrorCode.NetworkException);
         }
@@ -41,22 +41,22 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
             CryptographicOperations.ZeroMemory(token);
         }
 
-        context.Note(answer.Error);
-        if (answer.Ends) context.EndsWith = ConnectionCloseReason.LoginFailed;
+        context.RecordError(response.Error);
+        if (response.Ends) context.CloseReason = ConnectionCloseReason.LoginFailed;
 
         // A raw token cannot carry an error, so close the connection. The response below is then dropped.
-        if (context.IsRawToken && answer.Error != ErrorCode.None) context.CloseConnection();
+        if (context.IsRawToken && response.Error != ErrorCode.None) context.CloseConnection();
         return new SaslAuthenticateResponse
         {
-            ErrorCode = answer.Error,
-            ErrorMessage = answer.Message,
-            AuthBytes = answer.Token,
-            SessionLifetimeMs = answer.SessionLifetimeMs,
+            ErrorCode = response.Error,
+            ErrorMessage = response.Message,
+            AuthBytes = response.Token,
+            SessionLifetimeMs = response.SessionLifetimeMs,
         };
     }
 
     /// <inheritdoc/>
-    protected override SaslAuthenticateResponse? Refuse(RequestContext context, SaslAuthenticateRequest request, ErrorCode error)
+    protected override SaslAuthenticateResponse? BuildErrorResponse(RequestContext context, SaslAuthenticateRequest request, ErrorCode error)
     {
         var failure = Fail(context, error);
         return context.IsRawToken ? null : failure;
@@ -64,7 +64,7 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
 
     private static SaslAuthenticateResponse Fail(RequestContext context, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new SaslAuthenticateResponse { ErrorCode = error, ErrorMessage = error.DefaultMessage() };
     }
 }

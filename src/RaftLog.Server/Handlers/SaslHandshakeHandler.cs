@@ -16,24 +16,24 @@ internal sealed class SaslHandshakeHandler(ILogger logger)
     : SyncRequestHandler<SaslHandshakeRequest, SaslHandshakeResponse>
 {
     /// <inheritdoc/>
-    protected override SaslHandshakeResponse Answer(RequestContext context, SaslHandshakeRequest request)
+    protected override SaslHandshakeResponse Process(RequestContext context, SaslHandshakeRequest request)
     {
-        if (context.Client.Login is not { } login)
+        if (context.Client.Sasl is not { } authenticator)
         {
             Connections.Log.SaslRefused(logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
-            return Refuse(context, request, ErrorCode.IllegalSaslState);
+            return BuildErrorResponse(context, request, ErrorCode.IllegalSaslState);
         }
 
-        var (error, ends) = login.Choose(request.Mechanism, context.Version);
-        if (ends) context.EndsWith = ConnectionCloseReason.LoginFailed;
-        context.Note(error);
-        return new SaslHandshakeResponse { ErrorCode = error, Mechanisms = [.. login.Mechanisms] };
+        var (error, ends) = authenticator.SelectMechanism(request.Mechanism, context.Version);
+        if (ends) context.CloseReason = ConnectionCloseReason.LoginFailed;
+        context.RecordError(error);
+        return new SaslHandshakeResponse { ErrorCode = error, Mechanisms = [.. authenticator.Mechanisms] };
     }
 
     /// <inheritdoc/>
-    protected override SaslHandshakeResponse Refuse(RequestContext context, SaslHandshakeRequest request, ErrorCode error)
+    protected override SaslHandshakeResponse BuildErrorResponse(RequestContext context, SaslHandshakeRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new SaslHandshakeResponse { ErrorCode = error };
     }
 }

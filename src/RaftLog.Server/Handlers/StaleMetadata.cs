@@ -21,7 +21,7 @@ internal static class StaleMetadata
     {
         if (!cluster.IsStale || !errors.Any(MayBeOutdated)) return;
         var since = context.Client.FirstStaleResponse ??= time.GetTimestamp();
-        if (time.GetElapsedTime(since) >= CloseAfter) context.EndsWith = ConnectionCloseReason.StaleMetadata;
+        if (time.GetElapsedTime(since) >= CloseAfter) context.CloseReason = ConnectionCloseReason.StaleMetadata;
     }
 
     /// <summary>

@@ -30,18 +30,18 @@ internal sealed class BrokerHealth : IBrokerHealth
     internal static IReadOnlyList<HealthCheck> Checks(BrokerNode node, ClusterMember member, ReplicaHealthSnapshot replicaHealth)
     {
         var metadata = member.Metadata.Status;
-        var isUsable = node.IsAlone ? metadata.CanServe : metadata.Health < PartitionHealth.Failed;
+        var isUsable = node.IsStandalone ? metadata.CanServe : metadata.Health < ReplicaHealth.Failed;
         return
         [
             new HealthCheck("metadata", isUsable, $"{metadata.Health}, term {metadata.Term}"),
 
             // Not required: partitions work without a controller, and a controller failure would otherwise make every broker unready at once.
             new HealthCheck("controller", !metadata.Leader.IsNone, $"{metadata.Leader}", IsRequired: false),
-            new HealthCheck("cluster", member.IsInUse, member.IsInUse ? "registered and unfenced" : "not registered, or fenced"),
+            new HealthCheck("cluster", member.IsUnfenced, member.IsUnfenced ? "registered and unfenced" : "not registered, or fenced"),
             new HealthCheck("partitions", member.IsCaughtUp, member.IsCaughtUp ? "opened according to the metadata" : "the metadata is not applied yet"),
 
             // Not required: one failed partition must not take the others out of service, or block an orchestrator forever.
-            .. Advice(replicaHealth),
+            .. OptionalChecks(replicaHealth),
             Clock(node, member),
         ];
     }
@@ -61,12 +61,12 @@ internal sealed class BrokerHealth : IBrokerHealth
     }
 
     /// <summary>Checks that need an operator's attention but do not affect readiness.</summary>
-    private static IEnumerable<HealthCheck> Advice(ReplicaHealthSnapshot replicaHealth)
+    private static IEnumerable<HealthCheck> OptionalChecks(ReplicaHealthSnapshot replicaHealth)
     {
-        var unsound = replicaHealth.Unsound();
-        yield return new HealthCheck("storage", unsound.Count == 0, unsound.Count == 0 ? "every replica is usable" : string.Join("; ", unsound), IsRequired: false);
+        var problems = replicaHealth.StorageProblems();
+        yield return new HealthCheck("storage", problems.Count == 0, problems.Count == 0 ? "every replica is usable" : string.Join("; ", problems), IsRequired: false);
         var leaderless = replicaHealth.Leaderless();
-        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has a leader" : $"missing for {ReplicaHealthSnapshot.Some(leaderless)}", IsRequired: false);
+        yield return new HealthCheck("leaders", leaderless.Count == 0, leaderless.Count == 0 ? "every partition has a leader" : $"missing for {ReplicaHealthSnapshot.FormatNames(leaderless)}", IsRequired: false);
         var isFull = replicaHealth.IsDiskFull();
         yield return new HealthCheck("disk", !isFull, isFull ? "full: produce requests are rejected until space is freed" : "accepts produce requests", IsRequired: false);
     }
@@ -75,8 +75,8 @@ internal sealed class BrokerHealth : IBrokerHealth
     {
         if (!node.Host.IsClockTrusted)
             return new HealthCheck("clock", false, "the clock jumped, or the machine was suspended: time-based retention is paused until the clock has been steady for 10 minutes, or for a day if it jumped ahead by more than a day", IsRequired: false);
-        var difference = member.ClockDifference;
-        return difference <= BrokerClocks.DifferenceMax
+        var difference = member.ClockSkew;
+        return difference <= BrokerClocks.SkewMax
             ? new HealthCheck("clock", true, "steady", IsRequired: false)
             : new HealthCheck("clock", false, $"clock skew between two brokers is {(long)difference.TotalSeconds} s", IsRequired: false);
     }

@@ -43,9 +43,9 @@ internal sealed class BrokerNode
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
-        Recovery = new MetadataRecoveryDetector(this, storage, _sessions.BeatInterval * 2);
-        _rollbacks = new RollbackDetector(storage.Age, BrokerStorage.PathOf(options.Node), time, Logger);
-        if (!PeerListener.IsAlone(options))
+        Recovery = new MetadataRecoveryDetector(this, storage, _sessions.HeartbeatInterval * 2);
+        _rollbacks = new RollbackDetector(storage.Generation, BrokerStorage.PathOf(options.Node), time, Logger);
+        if (!PeerListener.IsStandalone(options))
         {
             _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, memory, _rollbacks, Payloads, metrics.Certificates, time, loggers);
         }
@@ -108,7 +108,7 @@ internal sealed class BrokerNode
     internal ILogger Logger { get; }
 
     /// <summary>True for a standalone broker, which has no peers and no peer listener.</summary>
-    internal bool IsAlone => _network is null;
+    internal bool IsStandalone => _network is null;
 
     internal ReplicationHost Host { get; }
 
@@ -145,7 +145,7 @@ internal sealed class BrokerNode
     internal PeerDirectory? Peers { get; }
 
     /// <summary>Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.</summary>
-    internal DirectoryGenerationUpdater? Ageing => Volatile.Read(ref _generationUpdater);
+    internal DirectoryGenerationUpdater? GenerationUpdater => Volatile.Read(ref _generationUpdater);
 
     /// <summary>The peer network; null for a standalone broker.</summary>
     internal IPeerNetwork? Network => _network;
@@ -173,7 +173,7 @@ internal sealed class BrokerNode
     {
         if (_network is null) return; // no peers to compare with: a standalone broker's directory may be moved or restored freely
         await _rollbacks.StartAsync(Host);
-        Peers!.Begin();
+        Peers!.ConnectToSeeds();
         _generationUpdater = DirectoryGenerationUpdater.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
         _network.Start(Host, Calls);
     }
@@ -185,22 +185,22 @@ internal sealed class BrokerNode
         if (_network is null || Peers is null)
         {
             await Recovery.PrepareAsync(cancellationToken);
-            return new ClusterMember(this, _formation.FormAlone(), _sessions);
+            return new ClusterMember(this, _formation.FormStandalone(), _sessions);
         }
 
         var formation = await _formation.RunAsync(cancellationToken);
-        _network.EnterCluster(formation.ClusterId);
-        await _rollbacks.HearAsync(_network, cancellationToken);
+        _network.BindToCluster(formation.ClusterId);
+        await _rollbacks.WaitForPeersAsync(_network, cancellationToken);
         await Recovery.PrepareAsync(cancellationToken);
         var member = await Task.Run(() => new ClusterMember(this, formation, _sessions), cancellationToken);
-        Peers.Enter();
+        Peers.StartFailureDetection();
         return member;
     }
 
     /// <summary>Called once all partitions assigned to this broker are open. Blocks.</summary>
-    internal void PartitionsAreOpen()
+    internal void OnPartitionsOpened()
     {
-        if (!IsAlone) _rollbacks.Settle();
+        if (!IsStandalone) _rollbacks.Complete();
     }
 
     /// <summary>Starts writing to the data directory, after all startup checks on it have passed. Blocks.</summary>
@@ -208,7 +208,7 @@ internal sealed class BrokerNode
     {
         _storage.StartWriting();
         _isWriting = true;
-        Host.PurgeTrashSoon();
+        Host.ScheduleTrashPurge();
 
         // Allocates the reserve and measures the free space before the first produce.
         if (_storage.Budget.ReserveBytes > 0) _ = Host.RunMaintenanceAsync();
@@ -220,7 +220,7 @@ internal sealed class BrokerNode
         try
         {
             var location = BrokerStorage.PathOf(Options.Node);
-            _storage.Directory.KeepForTools(MetaProperties.FileName, MetaProperties.Write(Identity.Node, Identity.NodeUuid, clusterId, location, endpoint));
+            _storage.Directory.WriteFileIfChanged(MetaProperties.FileName, MetaProperties.Write(Identity.Node, Identity.NodeUuid, clusterId, location, endpoint));
         }
         catch (DiskException e)
         {
@@ -237,16 +237,16 @@ internal sealed class BrokerNode
     }
 
     /// <summary>Flushes and closes every log, and writes the clean-shutdown marker.</summary>
-    internal Task CloseAsync(bool isWholeNodeSound = true) => Task.Run(() =>
+    internal Task CloseAsync(bool canMarkCleanStop = true) => Task.Run(() =>
     {
         var logs = Host.Stop();
         Host.Dispose();
-        _storage.Close(logs, Host.IsStoppedDurably && isWholeNodeSound);
+        _storage.Close(logs, Host.IsStoppedDurably && canMarkCleanStop);
         _storage.Dispose();
     });
 
     /// <summary>Cleans up after a failed or cancelled start. If writing had begun, closes the logs as in a normal shutdown.</summary>
-    internal async Task GiveUpAsync()
+    internal async Task AbortStartAsync()
     {
         if (!_isWriting)
         {
@@ -256,7 +256,7 @@ internal sealed class BrokerNode
 
         // Unopened replicas are unchanged, so their logs are known to be clean only if the previous shutdown was clean.
         await DisconnectAsync();
-        await CloseAsync(isWholeNodeSound: _storage.Directory.WasStoppedCleanly);
+        await CloseAsync(canMarkCleanStop: _storage.Directory.WasStoppedCleanly);
     }
 
     /// <summary>Releases all resources without a clean shutdown. Like a crash, except that the threads are stopped.</summary>

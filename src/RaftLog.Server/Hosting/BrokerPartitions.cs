@@ -28,6 +28,6 @@ internal sealed class BrokerPartitions(ReplicationHost host, string dataDirector
     public bool TryGet(RaftGroupId id, [NotNullWhen(true)] out Partition? partition) => host.TryGet(id, out partition);
 
     /// <inheritdoc/>
-    public void NoteRefusal(RaftGroupId id, in RecordBatchHeader batch) =>
-        host.NoteRefusal(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
+    public void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch) =>
+        host.RecordRejection(id, batch.ProducerId, batch.ProducerEpoch, batch.BaseSequence);
 }

@@ -18,7 +18,7 @@ internal sealed class BrokerStorage : IDisposable
 
     private BrokerStorage(DataDirectory directory, StateJournal journal, RecoveryCheckpoint checkpoint, Flusher flusher, IoWorkers io)
     {
-        Age = DirectoryGeneration.Load(directory.Disk);
+        Generation = DirectoryGeneration.Load(directory.Disk);
         (Directory, Journal, _checkpoint, _flusher, _io) = (directory, journal, checkpoint, flusher, io);
         Checkpoints = ReadCheckpoints(journal, checkpoint);
     }
@@ -30,7 +30,7 @@ internal sealed class BrokerStorage : IDisposable
     internal DiskBudget Budget { get; private init; }
 
     /// <summary>The directory's generation, used to detect a rollback.</summary>
-    internal DirectoryGeneration Age { get; }
+    internal DirectoryGeneration Generation { get; }
 
     internal IFlushScheduler Flusher => _flusher;
 
@@ -66,11 +66,11 @@ internal sealed class BrokerStorage : IDisposable
         {
             flusher = new Flusher(dependencies.DiskThreads ?? 0, new FlushObserver(logger))
             {
-                Turns = options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
+                FsyncScheduler = options.Storage.FairSyncs && !options.Node.IsInMemory ? new FsyncScheduler(time) : null,
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
-            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.UsualThreads, onEscapedException: (job, e) => Log.EscapedException(logger, job.GetType().Name, e));
+            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) => Log.EscapedException(logger, job.GetType().Name, e));
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
 
             // A host-supplied disk may be in memory, where a reserve would only waste memory.
@@ -110,7 +110,7 @@ internal sealed class BrokerStorage : IDisposable
     /// </summary>
     internal void StartWriting()
     {
-        if (Directory.MayHaveLostUnsynced) DistrustMemoryReplicas();
+        if (Directory.MayHaveLostUnsynced) MarkMemoryReplicasSuspect();
         Directory.RecordBoot();
         _checkpoint.BeginRun();
         Directory.Reserve.TargetBytes = Budget.ReserveBytes;
@@ -120,12 +120,12 @@ internal sealed class BrokerStorage : IDisposable
     /// Marks memory-durability replicas as suspect after the machine went down uncleanly, because they may have lost acknowledged records. Must run
     /// before the new boot is recorded.
     /// </summary>
-    private void DistrustMemoryReplicas()
+    private void MarkMemoryReplicasSuspect()
     {
         foreach (var (group, replica) in Journal.ListReplicas())
         {
             if ((replica.Flags & ReplicaFlags.MemoryDurability) == 0) continue;
-            var saved = new Saved();
+            var saved = new SaveWaiter();
             Journal.Save(group, replica with { Flags = replica.Flags | ReplicaFlags.Suspect }, saved);
             saved.Wait();
         }
@@ -164,7 +164,7 @@ internal sealed class BrokerStorage : IDisposable
         Directory.Dispose();
     }
 
-    private sealed class Saved : IStateSaveListener
+    private sealed class SaveWaiter : IStateSaveListener
     {
         private readonly TaskCompletionSource _saved = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -21,7 +21,7 @@ namespace RaftLog.Server.Hosting;
 internal sealed class ClusterMember : IAsyncDisposable
 {
     /// <summary>The timeout for a standalone broker to elect itself. This normally takes milliseconds.</summary>
-    private static readonly TimeSpan ElectionMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The folder of the metadata log in a data directory.</summary>
     internal const string MetadataDirectory = "__cluster_metadata-0";
@@ -31,7 +31,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private readonly StateMachineReplica _group;
     private readonly MetadataState _state;
     private readonly BrokerRegistration _registration;
-    private readonly ControllerPeriodicTasks? _watch;
+    private readonly ControllerPeriodicTasks? _periodicTasks;
     private readonly LeaderReports _reports;
     private readonly BrokerClocks _clocks;
     private readonly CancellationTokenSource _stopping = new();
@@ -47,27 +47,27 @@ internal sealed class ClusterMember : IAsyncDisposable
         var self = node.Identity with { ClusterId = formation.ClusterId };
         var configs = new ConfigLookup(self.Node, StaticConfigs.Create(EffectiveBrokerConfigs.Of(node.Options), out _))
         {
-            OwnDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
+            BrokerDefaults = EffectiveBrokerConfigs.DefaultsOf(node.Options),
         };
         _state = new MetadataState(new MetadataMachine(configs) { FormatLevelMax = node.FormatLevelMax, ReplicasPerBrokerMax = node.Limits.Memory.Replicas });
         _applier = new PartitionApplier(node.Host, configs, new ReplicaIdentity(self.Node, self.NodeUuid), node.Time, _logger) { KeyMapBytesMax = node.Limits.Memory.KeyMapBytes };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
-        _group = node.Host.OpenStateGroup(RaftGroupId.ClusterMetadata, MetadataDirectory, voters, _state, new StateMachineReplicaSettings());
+        _group = node.Host.OpenStateMachine(RaftGroupId.ClusterMetadata, MetadataDirectory, voters, _state, new StateMachineReplicaSettings());
         node.Recovery.Watch(_group, _state);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger);
         var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger) { BeforeRegistering = node.Recovery.CompareAsync };
         calls.Register(_state);
-        var heard = node.IsAlone ? null : new BrokerSessions(node.Time, sessions.Timeout);
+        var brokerSessions = node.IsStandalone ? null : new BrokerSessions(node.Time, sessions.Timeout);
         _clocks = new BrokerClocks(node.Time, sessions.Timeout, _logger);
-        new ControllerRpcHandler(_state, _group, decider, heard, _clocks, [.. formation.Voters.Select(static v => v.Node.Value)], formation.ClusterId, _logger)
+        new ControllerRpcHandler(_state, _group, decider, brokerSessions, _clocks, [.. formation.Voters.Select(static v => v.Node.Value)], formation.ClusterId, _logger)
             .Register(node.Calls);
         _registration = new BrokerRegistration(self, calls, () => _applier.AppliedIndex, node.Peers, sessions, node.Time, _logger);
         ImmutableSortedSet<int> seeds = [.. node.Options.Cluster.Seeds.Select(static s => s.Id)];
-        _watch = heard is null ? null : new ControllerPeriodicTasks(self.Node, seeds, _state, _group, decider, heard, node.Time, _logger);
-        _reports = new LeaderReports(node.IsAlone ? null : node.Host, _state, calls, node.Time, _logger);
+        _periodicTasks = brokerSessions is null ? null : new ControllerPeriodicTasks(self.Node, seeds, _state, _group, decider, brokerSessions, node.Time, _logger);
+        _reports = new LeaderReports(node.IsStandalone ? null : node.Host, _state, calls, node.Time, _logger);
         _applier.Deleted += _reports.Deleted;
-        if (node.Peers is { } peers) _applier.Applying += peers.Follow;
+        if (node.Peers is { } peers) _applier.Applying += peers.ApplyMetadata;
         Metadata = new ClusterMetadata(_state, _group, _applier, decider, calls, _registration, configs, self, _logger);
     }
 
@@ -86,7 +86,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     }
 
     /// <summary>True when this broker is registered and unfenced. Always true for a standalone broker.</summary>
-    internal bool IsInUse => _node.IsAlone || _registration.Standing == BrokerHeartbeatStatus.Active;
+    internal bool IsUnfenced => _node.IsStandalone || _registration.Status == BrokerHeartbeatStatus.Active;
 
     /// <summary>True once the first committed metadata image has been applied.</summary>
     internal bool IsCaughtUp => _applier.AppliedIndex > LogIndex.Zero;
@@ -95,7 +95,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     internal IEnumerable<UnopenedPartition> Unopened => _applier.Unopened.All;
 
     /// <summary>The maximum clock skew between brokers; zero except on the controller.</summary>
-    internal TimeSpan ClockDifference => _clocks.Difference;
+    internal TimeSpan ClockSkew => _clocks.Skew;
 
     /// <summary>Registers this broker and opens its partitions. Completes when the broker is caught up and unfenced.</summary>
     /// <exception cref="BrokerStartException">The local metadata is unusable, or the cluster rejects this broker.</exception>
@@ -110,28 +110,28 @@ internal sealed class ClusterMember : IAsyncDisposable
         }, cancellationToken);
 
         // A metadata log that is being refilled passes through old images, whose election floors would let a stale replica lead.
-        _applier.Start(awaitsController: !_node.IsAlone && (_node.Host.Doubt.IsForgetful || _group.Status.IsSuspect));
-        _watch?.Start(_stopping.Token);
+        _applier.Start(awaitsController: !_node.IsStandalone && (_node.Host.Rollback.MayHaveLostReplicas || _group.Status.IsSuspect));
+        _periodicTasks?.Start(_stopping.Token);
         await _registration.RegisterAsync(Self(endpoints, peer), cancellationToken);
-        await FollowAsync(cancellationToken);
-        await Task.Run(_node.PartitionsAreOpen, cancellationToken);
-        if (!_node.IsAlone) _registration.StartBeating(_stopping.Token);
+        await CatchUpAsync(cancellationToken);
+        await Task.Run(_node.OnPartitionsOpened, cancellationToken);
+        if (!_node.IsStandalone) _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
-        await InUseAsync(cancellationToken);
+        await WaitUntilUnfencedAsync(cancellationToken);
         Log.Recovered(_logger, _node.Host.Partitions.Count(), (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds);
     }
 
     /// <summary>
     /// Performs a controlled shutdown: transfers all leadership to in-sync replicas and notifies the controller. Best effort, limited to
-    /// <paramref name="patience"/>. Clients are still served meanwhile.
+    /// <paramref name="timeout"/>. Clients are still served meanwhile.
     /// </summary>
-    internal async Task LeaveAsync(TimeSpan patience)
+    internal async Task LeaveAsync(TimeSpan timeout)
     {
-        if (_node.IsAlone) return;
-        using var limit = new CancellationTokenSource(patience, _node.Time);
+        if (_node.IsStandalone) return;
+        using var limit = new CancellationTokenSource(timeout, _node.Time);
         try
         {
-            var left = await _node.Host.DrainAsync(patience * 0.8);
+            var left = await _node.Host.DrainAsync(timeout * 0.8);
             if (left > 0) Log.StillLed(_logger, left);
             await _registration.LeaveAsync(limit.Token);
         }
@@ -145,7 +145,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        await Task.WhenAll(_registration.StoppedAsync(), _watch?.StoppedAsync() ?? Task.CompletedTask, _reports.StoppedAsync(), _applier.StopAsync());
+        await Task.WhenAll(_registration.StoppedAsync(), _periodicTasks?.StoppedAsync() ?? Task.CompletedTask, _reports.StoppedAsync(), _applier.StopAsync());
         _reports.Dispose();
         _stopping.Dispose();
     }
@@ -157,7 +157,7 @@ internal sealed class ClusterMember : IAsyncDisposable
     private async Task CheckMetadataAsync(CancellationToken cancellationToken)
     {
         var voters = _group.Status.Configuration.Voters.Select(static v => v.Node.Value).Order().ToList();
-        if (_node.IsAlone && voters.Exists(id => id != _node.Identity.Node.Value))
+        if (_node.IsStandalone && voters.Exists(id => id != _node.Identity.Node.Value))
         {
             throw new BrokerStartException(
                 $"{BrokerStorage.PathOf(_node.Options.Node)} belongs to a cluster whose metadata voters are brokers {string.Join(", ", voters)}, but cluster.seeds lists no other broker: start this broker with its cluster's configuration (--config FILE).");
@@ -167,20 +167,20 @@ internal sealed class ClusterMember : IAsyncDisposable
         {
             // A corrupt metadata log is left untouched until a leader with a complete copy can refill it.
             while (_group.Status.AwaitsLeader) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
-            if (_node.IsAlone) await _group.Serving.WaitAsync(ElectionMax, _node.Time, cancellationToken);
-            else if (_group.Status.Health >= PartitionHealth.Failed) throw new InvalidOperationException($"the replica is {_group.Status.Health}.");
+            if (_node.IsStandalone) await _group.Serving.WaitAsync(ElectionTimeout, _node.Time, cancellationToken);
+            else if (_group.Status.Health >= ReplicaHealth.Failed) throw new InvalidOperationException($"the replica is {_group.Status.Health}.");
         }
         catch (Exception e) when (e is TimeoutException or InvalidOperationException)
         {
-            var isNewer = _group.Damage is { Kind: CorruptionKind.UnsupportedFormat };
-            var remedy = isNewer ? " A newer RaftLog release wrote the metadata: start that release." : _node.IsAlone ? "" : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
+            var isNewer = _group.Corruption is { Kind: CorruptionKind.UnsupportedFormat };
+            var remedy = isNewer ? " A newer RaftLog release wrote the metadata: start that release." : _node.IsStandalone ? "" : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
             throw new BrokerStartException(
                 $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);
         }
     }
 
     /// <summary>Waits until this broker has applied its own registration record.</summary>
-    private async Task FollowAsync(CancellationToken cancellationToken)
+    private async Task CatchUpAsync(CancellationToken cancellationToken)
     {
         var index = _registration.RegisteredAt;
         await _state.ReachedAsync(index).WaitAsync(cancellationToken);
@@ -188,13 +188,13 @@ internal sealed class ClusterMember : IAsyncDisposable
         // Read the index first: the image may be newer than the index, but must never be older.
         var committed = _state.CommittedIndex;
         _applier.Post(_state.Committed, committed);
-        _applier.CurrentFrom(index);
-        await (_node.IsAlone ? _applier.SettledAsync() : _applier.AppliedAsync()).WaitAsync(cancellationToken);
+        _applier.SetRegistrationIndex(index);
+        await (_node.IsStandalone ? _applier.SettledAsync() : _applier.AppliedAsync()).WaitAsync(cancellationToken);
     }
 
-    private async Task InUseAsync(CancellationToken cancellationToken)
+    private async Task WaitUntilUnfencedAsync(CancellationToken cancellationToken)
     {
-        while (!IsInUse) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
+        while (!IsUnfenced) await Task.Delay(TimeSpan.FromMilliseconds(20), _node.Time, cancellationToken);
     }
 
     private BrokerImage Self(ImmutableArray<BrokerEndpoint> endpoints, PeerEndpoint? peer) => new()

@@ -16,7 +16,7 @@ namespace RaftLog.Server.Hosting;
 internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
 {
     /// <summary>The timeout for finding the controller and getting its response. Client timeouts are usually 30 s or more.</summary>
-    private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(15);
 
     private readonly MetadataState _state;
     private readonly StateMachineReplica _group;
@@ -25,7 +25,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private readonly ControllerCalls _calls;
     private readonly BrokerRegistration _registration;
     private readonly ProducerIds _producerIds;
-    private readonly TopicChangeLogger _news;
+    private readonly TopicChangeLogger _topicChanges;
     private readonly Lock _creatingLock = new();
     private readonly Dictionary<string, Task<CreateTopicResult>> _creating = new(StringComparer.Ordinal);
 
@@ -40,7 +40,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         PeerIdentity self,
         ILogger logger)
     {
-        _news = new TopicChangeLogger(logger, configs);
+        _topicChanges = new TopicChangeLogger(logger, configs);
         (_state, _group, _applier, _decider, _calls, _registration) = (state, group, applier, decider, calls, registration);
         (Configs, SelfId, ClusterId) = (configs, self.Node, self.ClusterId!); // the cluster id is known before metadata is opened
         _producerIds = new ProducerIds(AllocateProducerIdsAsync);
@@ -88,10 +88,10 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     public async Task<ControllerResponse> CallControllerAsync(
         PeerCallKind kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        var answer = await _calls.AskAsync(kind, request, AskPatience, cancellationToken);
+        var response = await _calls.CallAsync(kind, request, RequestTimeout, cancellationToken);
         try
         {
-            await _state.ReachedAsync(answer.Index).WaitAsync(AskPatience, cancellationToken);
+            await _state.ReachedAsync(response.Index).WaitAsync(RequestTimeout, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -99,25 +99,25 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
         }
 
         await _applier.AppliedAsync().WaitAsync(cancellationToken);
-        return new ControllerResponse(answer.Answer, answer.IsRepeated);
+        return new ControllerResponse(response.Response, response.IsRetried);
     }
 
     /// <inheritdoc/>
-    public Task LedAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan patience)
+    public Task WaitForLeadersAsync(MetadataImage before, IEnumerable<string> topics, TimeSpan timeout)
     {
         var image = Image;
-        return _applier.SettledAsync(topics.Distinct(StringComparer.Ordinal).SelectMany(name => GainedBy(name, before, image)), patience);
+        return _applier.SettledAsync(topics.Distinct(StringComparer.Ordinal).SelectMany(name => AddedPartitions(name, before, image)), timeout);
     }
 
     /// <inheritdoc/>
     public Task<CreateTopicResult> CreateInternalTopicAsync(string name, CancellationToken cancellationToken) =>
-        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.Ourselves, created: null).WaitAsync(cancellationToken);
+        CreateOnce(name, PeerCallKind.CreateInternalTopic, TopicChangeLogger.InternalRequester, created: null).WaitAsync(cancellationToken);
 
     /// <inheritdoc/>
     public async Task<IReadOnlyDictionary<string, CreateTopicResult>> AutoCreateAsync(
-        IReadOnlyCollection<string> names, string askedBy, Action<string>? created, CancellationToken cancellationToken)
+        IReadOnlyCollection<string> names, string requestedBy, Action<string>? created, CancellationToken cancellationToken)
     {
-        var pending = names.Distinct(StringComparer.Ordinal).Select(name => CreateOnce(name, PeerCallKind.AutoCreateTopics, askedBy, created)).ToList();
+        var pending = names.Distinct(StringComparer.Ordinal).Select(name => CreateOnce(name, PeerCallKind.AutoCreateTopics, requestedBy, created)).ToList();
         var results = await Task.WhenAll(pending).WaitAsync(cancellationToken);
         return results.ToDictionary(r => r.Name, StringComparer.Ordinal);
     }
@@ -129,7 +129,7 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     /// <inheritdoc/>
     public Guid NewTopicId() => ControllerRpcHandler.NewTopicId();
 
-    private static IEnumerable<RaftGroupId> GainedBy(string name, MetadataImage before, MetadataImage after)
+    private static IEnumerable<RaftGroupId> AddedPartitions(string name, MetadataImage before, MetadataImage after)
     {
         if (!after.TryGetTopic(name, out var topic)) return [];
         var known = before.TryGetTopic(topic.Id, out var earlier) ? earlier.Partitions.Length : 0;
@@ -139,37 +139,37 @@ internal sealed class ClusterMetadata : IClusterMetadata, IMetadataQuorum
     private async Task<ProducerIdBlock> AllocateProducerIdsAsync()
     {
         // No need to wait for the local metadata to catch up: the block belongs exclusively to this broker.
-        var answer = await _calls.AskAsync(PeerCallKind.AllocateProducerIds, default, AskPatience, CancellationToken.None);
-        return ProducerIdBlockCodec.Decode(answer.Answer);
+        var response = await _calls.CallAsync(PeerCallKind.AllocateProducerIds, default, RequestTimeout, CancellationToken.None);
+        return ProducerIdBlockCodec.Decode(response.Response);
     }
 
-    private Task<CreateTopicResult> CreateOnce(string name, PeerCallKind kind, string askedBy, Action<string>? created)
+    private Task<CreateTopicResult> CreateOnce(string name, PeerCallKind kind, string requestedBy, Action<string>? created)
     {
         lock (_creatingLock)
         {
             if (_creating.TryGetValue(name, out var running)) return running;
-            var creation = CreateAsync(name, kind, askedBy, created);
+            var creation = CreateAsync(name, kind, requestedBy, created);
             if (!creation.IsCompleted) _creating.Add(name, creation);
             return creation;
         }
     }
 
-    private async Task<CreateTopicResult> CreateAsync(string name, PeerCallKind kind, string askedBy, Action<string>? created)
+    private async Task<CreateTopicResult> CreateAsync(string name, PeerCallKind kind, string requestedBy, Action<string>? created)
     {
         // Yield so that the rest runs outside the caller's lock.
         await Task.Yield();
         try
         {
             var before = Image;
-            var answer = await CallControllerAsync(kind, TopicNamesCodec.Encode([name]), CancellationToken.None);
-            if (CreatedTopicsCodec.Decode(answer.Bytes) is not [var result]) throw new MalformedMessageException("Expected exactly one topic in the response.");
+            var response = await CallControllerAsync(kind, TopicNamesCodec.Encode([name]), CancellationToken.None);
+            if (CreatedTopicsCodec.Decode(response.Bytes) is not [var result]) throw new MalformedMessageException("Expected exactly one topic in the response.");
             if (result.Error == ErrorCode.None && !before.TryGetTopic(result.TopicId, out _))
             {
-                _news.Created(Image, name, askedBy);
+                _topicChanges.Created(Image, name, requestedBy);
                 created?.Invoke(name);
             }
 
-            await LedAsync(before, [name], ControllerTimeouts.ForLeaders);
+            await WaitForLeadersAsync(before, [name], ControllerTimeouts.LeaderWaitMax);
             return result;
         }
         finally

@@ -19,7 +19,7 @@ internal static class CompactionConfigs
     /// compaction cannot remove: the active segment and one marker per recent transaction. With Kafka's defaults, which existing topics have stored,
     /// that could be gigabytes.
     /// </summary>
-    internal static TopicSettings ForQuickLoads(TopicImage topic, TopicSettings settings, int formatLevel)
+    internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings, int formatLevel)
     {
         if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel) return settings;
         var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs) ? long.MaxValue : InternalDeleteRetentionMsMax;

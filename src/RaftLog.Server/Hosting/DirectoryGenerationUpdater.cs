@@ -31,13 +31,13 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     /// <param name="storage">The broker's storage.</param>
     /// <param name="calls">The inter-broker RPC client.</param>
     /// <param name="others">Returns the current peers.</param>
-    /// <param name="answers">The dispatcher for incoming RPCs.</param>
+    /// <param name="dispatcher">The dispatcher for incoming RPCs.</param>
     /// <param name="time">The clock.</param>
     internal static DirectoryGenerationUpdater Start(
-        BrokerStorage storage, IPeerCalls calls, Func<IEnumerable<NodeId>> others, PeerCallDispatcher answers, TimeProvider time)
+        BrokerStorage storage, IPeerCalls calls, Func<IEnumerable<NodeId>> others, PeerCallDispatcher dispatcher, TimeProvider time)
     {
         var generationUpdater = new DirectoryGenerationUpdater(storage, calls, others, time);
-        answers.Register(PeerCallKind.RememberAge, generationUpdater.RememberAsync);
+        dispatcher.Register(PeerCallKind.RememberAge, generationUpdater.HandleGenerationAsync);
         return generationUpdater;
     }
 
@@ -45,12 +45,12 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
     /// <param name="written">The value of <see cref="Written"/> at the last advance.</param>
     /// <param name="cancellationToken">Cancelled at shutdown.</param>
     /// <returns>The value to pass to the next call.</returns>
-    internal async Task<long> GrowAsync(long written, CancellationToken cancellationToken)
+    internal async Task<long> AdvanceAsync(long written, CancellationToken cancellationToken)
     {
         if (Written == written) return written;
         written = Written;
-        var age = Encode(await Task.Run(() => _storage.Age.Grow(mayWait: true), cancellationToken));
-        await Task.WhenAll(_others().Select(other => TellAsync(other, age, cancellationToken)));
+        var generation = Encode(await Task.Run(() => _storage.Generation.Increment(mayWait: true), cancellationToken));
+        await Task.WhenAll(_others().Select(other => SendGenerationAsync(other, generation, cancellationToken)));
         return written;
     }
 
@@ -62,10 +62,10 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static byte[] Encode(long age)
+    private static byte[] Encode(long generation)
     {
         var bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, age);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, generation);
         return bytes;
     }
 
@@ -82,7 +82,7 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
             {
                 try
                 {
-                    written = await GrowAsync(written, cancellationToken);
+                    written = await AdvanceAsync(written, cancellationToken);
                 }
                 catch (DiskException)
                 {
@@ -96,11 +96,11 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
         }
     }
 
-    private async Task TellAsync(NodeId other, byte[] age, CancellationToken cancellationToken)
+    private async Task SendGenerationAsync(NodeId other, byte[] generation, CancellationToken cancellationToken)
     {
         try
         {
-            await _calls.CallAsync(other, (byte)PeerCallKind.RememberAge, age, cancellationToken);
+            await _calls.CallAsync(other, (byte)PeerCallKind.RememberAge, generation, cancellationToken);
         }
         catch (PeerCallException)
         {
@@ -108,14 +108,14 @@ internal sealed class DirectoryGenerationUpdater : IAsyncDisposable
         }
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> RememberAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> HandleGenerationAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         if (request.Length < sizeof(long)) throw new PeerCallException("A directory generation must have 8 bytes.");
-        var age = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
+        var generation = BinaryPrimitives.ReadInt64LittleEndian(request.Span);
 
         // The handshake detects rollbacks. Ignore a rolled-back directory's generation until it exceeds the remembered value.
-        if (age > _storage.Age.HighestBefore(from.NodeUuid, from.Incarnation))
-            await Task.Run(() => _storage.Age.Remember(from.NodeUuid, from.Incarnation, age), cancellationToken);
+        if (generation > _storage.Generation.HighestBefore(from.NodeUuid, from.Incarnation))
+            await Task.Run(() => _storage.Generation.RecordPeer(from.NodeUuid, from.Incarnation, generation), cancellationToken);
         return ReadOnlyMemory<byte>.Empty;
     }
 }

@@ -30,7 +30,7 @@ internal static class EffectiveBrokerConfigs
             [BrokerConfigs.FetchMaxBytes] = Text(fetch.ResponseBytesMax),
             [BrokerConfigs.MaxIncrementalFetchSessionCacheSlots] = Text(fetch.SessionsMax),
         };
-        var mechanisms = options.Listeners.Where(static l => l.Security.WantsLogins()).SelectMany(static l => l.Sasl.Mechanisms).Distinct().Select(SaslMechanisms.NameOf).ToList();
+        var mechanisms = options.Listeners.Where(static l => l.Security.UsesSasl()).SelectMany(static l => l.Sasl.Mechanisms).Distinct().Select(SaslMechanisms.NameOf).ToList();
         if (mechanisms.Count > 0) pairs[BrokerConfigs.SaslEnabledMechanisms] = string.Join(',', mechanisms);
 
         // One value covers all listeners, so report the weakest setting to avoid overstating security.
@@ -51,7 +51,7 @@ internal static class EffectiveBrokerConfigs
         var defaults = new Dictionary<string, string>(StringComparer.Ordinal);
 
         // Matches Kafka's development configs: a single test consumer should not wait for other members.
-        if (PeerListener.IsAlone(options)) defaults[BrokerConfigs.GroupInitialRebalanceDelayMs] = "0";
+        if (PeerListener.IsStandalone(options)) defaults[BrokerConfigs.GroupInitialRebalanceDelayMs] = "0";
         return defaults;
     }
 

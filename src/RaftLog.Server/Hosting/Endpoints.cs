@@ -99,9 +99,9 @@ internal sealed class Endpoints : IAsyncDisposable
         _transactions = new TransactionService(
             coordinators with { Logger = loggers.CreateLogger("RaftLog.Server.Transactions") }, _groups, node.PeerCalls, node.Time, metrics.Transactions);
         _transactions.Register(node.Calls);
-        var ends = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
-        node.Calls.Register(PeerCallKind.ReadPartitionEnds, ends.AnswerAsync);
-        metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, ends));
+        var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
+        node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
+        metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
         var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
         _connections = connections;
         metrics.Resources.WatchMemory("requests", () => connections.RequestMemory.HeldBytes, connections.Options.RequestMemoryBytesMax);
@@ -109,15 +109,15 @@ internal sealed class Endpoints : IAsyncDisposable
         _apiServices = new ApiServices(
             handlers,
             new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
-            new BrokerReports(handlers, new LocalReporter(node, member, handlers, ends, metrics), node.PeerCalls, node.Calls),
+            new BrokerReports(handlers, new LocalReporter(node, member, handlers, highWatermarks, metrics), node.PeerCalls, node.Calls),
             new CorruptionCalls(handlers, node.PeerCalls, node.Calls),
-            ends,
+            highWatermarks,
             new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests));
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);
             connections.Limiter.Change(settings.MaxConnections, settings.MaxConnectionsPerIp);
-            if (connections.Quotas.Follow(image)) connections.Connections.EndMutes();
+            if (connections.Quotas.ApplyMetadata(image)) connections.Connections.UnmuteAll();
         };
     }
 
@@ -127,7 +127,7 @@ internal sealed class Endpoints : IAsyncDisposable
         var connections = _connections ?? throw new InvalidOperationException("Serve must be called before Open.");
 
         // Open only after the metadata is loaded, because it may override a configured password.
-        AdminAccess.Open(connections.Logins!, _apiServices!.Handlers.Authorizer); // both set by Serve
+        AdminAccess.Open(connections.Authentication!, _apiServices!.Handlers.Authorizer); // both set by Serve
         Api.Open(_apiServices);
         _isOpen.TrySetResult(connections);
     }
@@ -136,7 +136,7 @@ internal sealed class Endpoints : IAsyncDisposable
     internal Task SweepCoordinatorsAsync() => Task.WhenAll(_groups?.SweepAsync() ?? Task.CompletedTask, _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask);
 
     /// <summary>Drops all client connections, for client tests.</summary>
-    internal void CutConnections() => _connections?.Connections.Abort();
+    internal void AbortConnections() => _connections?.Connections.Abort();
 
     /// <summary>
     /// Closes the listeners, waits up to <paramref name="drain"/> for in-flight requests, then aborts the rest. Peers are disconnected last, because
@@ -144,9 +144,9 @@ internal sealed class Endpoints : IAsyncDisposable
     /// </summary>
     internal async Task DrainAsync(TimeSpan drain, TimeProvider time, Func<Task> disconnectPeers)
     {
-        using var cutOff = new CancellationTokenSource(drain, time);
-        var stopping = _app.StopAsync(cutOff.Token);
-        if (_connections is { } connections) await connections.Connections.DrainAsync(cutOff.Token);
+        using var deadline = new CancellationTokenSource(drain, time);
+        var stopping = _app.StopAsync(deadline.Token);
+        if (_connections is { } connections) await connections.Connections.DrainAsync(deadline.Token);
         _connections?.Audit?.Flush();
         if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
         await disconnectPeers();
@@ -175,12 +175,12 @@ internal sealed class Endpoints : IAsyncDisposable
         var time = node.Time;
         var quotas = new ClientQuotas(time, requests);
         var transfers = new LeadershipTransfers(member.Metadata.SelfId, node.Partitions, node.PeerCalls, time);
-        var elections = new UncleanElections(member.Metadata, node.Host.Survivors.Describe, node.PeerCalls, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
-        var own = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
+        var elections = new UncleanElections(member.Metadata, node.Host.UncleanRecovery.Describe, node.PeerCalls, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
+        var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
         var audit = new AuditTrail(loggers, time)
         {
             Topic = node.Options.Security.Audit.Topic is { } topic
-                ? new AuditTopic(topic, member.Metadata, own, metrics.Audit.Drop, time, loggers.CreateLogger("RaftLog.Server.Security"))
+                ? new AuditTopic(topic, member.Metadata, internalProducer, metrics.Audit.Drop, time, loggers.CreateLogger("RaftLog.Server.Security"))
                 : null,
         };
         var services = new HandlerServices
@@ -208,15 +208,15 @@ internal sealed class Endpoints : IAsyncDisposable
         };
         metrics.KafkaNames?.ReadFrom(new LayoutSource(services, node.Options.Listeners[0].Name));
         var apis = ServedApis.Build(services);
-        node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).AnswerAsync);
-        node.Calls.Register(PeerCallKind.TransferLeadership, transfers.AnswerAsync);
-        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.AnswerAsync);
-        node.Calls.Register(PeerCallKind.AppendOwnRecords, own.AnswerAsync);
+        node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).HandleAsync);
+        node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
+        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
+        node.Calls.Register(PeerCallKind.AppendOwnRecords, internalProducer.HandleAsync);
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
         var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
         {
             Faults = node.RequestFaults,
-            Logins = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
+            Authentication = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
             Audit = audit,
         };
         return (connections, services);
@@ -226,7 +226,7 @@ internal sealed class Endpoints : IAsyncDisposable
     {
         var security = node.Options.Security;
         if (security.Authorizer == AuthorizerKind.None) return new AllowAll();
-        var rules = new AclAuthorizer(() => cluster.Image.AccessRules, AuthorizationChecks.SuperUsersOf(security))
+        var rules = new AclAuthorizer(() => cluster.Image.Acls, AuthorizationChecks.SuperUsersOf(security))
         {
             AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && _isOpen.Task.IsCompletedSuccessfully,
         };

@@ -20,7 +20,7 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkF
     internal async Task<List<GroupSample>> GroupsAsync(Func<string, bool> isWanted, bool withOffsets, CancellationToken cancellationToken)
     {
         var samples = new List<GroupSample>();
-        foreach (var shard in groups.Led.Where(static shard => shard.State == ShardState.Active))
+        foreach (var shard in groups.LeaderShards.Where(static shard => shard.State == ShardState.Active))
         {
             var call = new SampleCall(isWanted, withOffsets);
             shard.Post(call);
@@ -44,7 +44,7 @@ internal sealed class GroupMetricsSource(GroupCoordinator groups, HighWatermarkF
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => machine.DecideSample(new GroupCaller(this, 0, "", ""), isWanted, withOffsets);
 
-        internal override void Answer(object response) => _completion.TrySetResult((List<GroupSample>)response);
+        internal override void Respond(object response) => _completion.TrySetResult((List<GroupSample>)response);
 
         internal override void Fail(ErrorCode error) => _completion.TrySetResult([]);
     }

@@ -20,10 +20,10 @@ public sealed class KafkaConfigRules : IKafkaConfigRules
         [.. TopicConfigs.Registry.Definitions.Where(d => !d.Synonyms.IsEmpty).Select(d => d.Name).Concat(Others).Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
-    public IReadOnlyCollection<string> GroupNames { get; } = [.. BrokerConfigs.OfGroups.Order(StringComparer.Ordinal)];
+    public IReadOnlyCollection<string> GroupNames { get; } = [.. BrokerConfigs.GroupConfigNames.Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
-    public IReadOnlyCollection<string> TransactionNames { get; } = [.. BrokerConfigs.OfTransactions.Order(StringComparer.Ordinal)];
+    public IReadOnlyCollection<string> TransactionNames { get; } = [.. BrokerConfigs.TransactionConfigNames.Order(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
     public string? ProblemWith(string name, string value)

@@ -29,7 +29,7 @@ internal sealed class LayoutSource(HandlerServices services, string listener) : 
             foreach (var partition in topic.Partitions)
             {
                 var view = PartitionView.Of(services.Leadership, image, topic, partition, listener, MetadataVersion);
-                var leader = services.Leadership.IsOutOfReach(image, topic, partition) ? -1 : view.LeaderId;
+                var leader = services.Leadership.IsOffline(image, topic, partition) ? -1 : view.LeaderId;
                 yield return new PartitionLayout(topic.Name, partition.Index, leader, view.Replicas[0], view.Replicas.Count, view.InSync.Count);
             }
         }

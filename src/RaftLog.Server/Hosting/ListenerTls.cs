@@ -36,20 +36,20 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     /// <summary>Loads the files and watches them until disposal. Returns null for a listener without TLS.</summary>
     /// <param name="options">The listener.</param>
     /// <param name="index">The listener's index in the configuration.</param>
-    /// <param name="showExpiry">See <see cref="TlsIdentity"/>.</param>
+    /// <param name="reportExpiry">See <see cref="TlsIdentity"/>.</param>
     /// <param name="time">The clock for certificate validity checks.</param>
     /// <param name="logger">Logs certificate renewals and expiry.</param>
     /// <exception cref="BrokerStartException">A file is unreadable, or clients would not accept its contents.</exception>
-    internal static ListenerTls? Open(ListenerOptions options, int index, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
+    internal static ListenerTls? Open(ListenerOptions options, int index, Action<string, DateTimeOffset> reportExpiry, TimeProvider time, ILogger logger)
     {
-        return options.Security.IsEncrypted() ? Open(options.Tls, SectionOf(index), showExpiry, time, logger) : null;
+        return options.Security.IsEncrypted() ? Open(options.Tls, SectionOf(index), reportExpiry, time, logger) : null;
     }
 
     /// <summary>Loads and watches the files of any TLS section.</summary>
     /// <exception cref="BrokerStartException">A file is unreadable, or clients would not accept its contents.</exception>
-    internal static ListenerTls Open(ListenerTlsOptions options, string section, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
+    internal static ListenerTls Open(ListenerTlsOptions options, string section, Action<string, DateTimeOffset> reportExpiry, TimeProvider time, ILogger logger)
     {
-        var tls = new ListenerTls(new TlsIdentity(FilesOf(options, section), showExpiry, time, logger), options, section);
+        var tls = new ListenerTls(new TlsIdentity(FilesOf(options, section), reportExpiry, time, logger), options, section);
         tls._identity.Watch(CheckInterval);
         return tls;
     }
@@ -75,15 +75,15 @@ internal sealed class ListenerTls : IClientTls, IDisposable
     public void Dispose() => _identity.Dispose();
 
     /// <summary>True if the certificate passes host name verification for this host.</summary>
-    internal bool IsFor(string host) => _identity.Latest.Own.TargetCertificate.MatchesHostname(host);
+    internal bool MatchesHostname(string host) => _identity.Latest.Local.TargetCertificate.MatchesHostname(host);
 
     /// <inheritdoc/>
-    public SslServerAuthenticationOptions ForAccepting(Action<ProtocolViolation> refuse, Action<IValidatedPeerCertificate> believe)
+    public SslServerAuthenticationOptions CreateServerOptions(Action<ProtocolViolation> onRejected, Action<IValidatedPeerCertificate> onValidated)
     {
         var credentials = _identity.Latest;
         var options = new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = credentials.Own,
+            ServerCertificateContext = credentials.Local,
             EnabledSslProtocols = _protocols,
         };
         if (credentials.Authorities is not { } authorities) return options;
@@ -95,9 +95,9 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         options.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
             var problem = ProblemWith(certificate, chain, errors, authorities);
-            if (problem is not null) refuse(problem);
+            if (problem is not null) onRejected(problem);
             else if (certificate is not null && chain is not null)
-                believe(new ValidatedPeerCertificate(_identity, authorities, Array.ConvertAll(authorities.Anchored(chain), static c => c.RawData)));
+                onValidated(new ValidatedPeerCertificate(_identity, authorities, Array.ConvertAll(authorities.PathToTrustedCa(chain), static c => c.RawData)));
             return problem is null;
         };
         return options;
@@ -110,14 +110,14 @@ internal sealed class ListenerTls : IClientTls, IDisposable
         new(section, options.Certificate ?? "", options.Key, options.ClientAuth == TlsClientAuth.None ? null : options.Ca)
         {
             PasswordFile = options.PasswordFile,
-            Withdrawn = options.Revoked,
+            RevokedFile = options.Revoked,
             IsForClients = true,
         };
 
     private ProtocolViolation? ProblemWith(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, TrustedAuthorities authorities)
     {
         if (certificate is null) return _isCertificateRequired ? new("The client sent no certificate", $", and {_section}.clientAuth is require.") : null;
-        if (authorities.ProblemWithOther(certificate, chain, errors) is { } problem) return new("The client certificate was rejected", $": {problem}");
+        if (authorities.ValidateRemote(certificate, chain, errors) is { } problem) return new("The client certificate was rejected", $": {problem}");
         if (certificate is not X509Certificate2 full || FieldOf(full) is not { Length: > 0 } field)
             return new("The client certificate lacks the field that names its principal", $"; {_section}.principalFrom chooses that field.");
         return NameOf(full) is null ? new($"No rule in {_section}.principalRules matches", $" {field}.") : null;

@@ -14,7 +14,7 @@ internal sealed class MetadataDecision<TResult>(
 {
     private readonly TaskCompletionSource<TResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TResult _result = default!; // set by Decide, read only after it
-    private bool _isUndecidable;
+    private bool _hasFailed;
 
     /// <summary>The result. Faults with <see cref="MetadataUnavailableException"/> if this broker cannot decide.</summary>
     internal Task<TResult> Task => _completion.Task;
@@ -36,7 +36,7 @@ internal sealed class MetadataDecision<TResult>(
 #pragma warning restore CA1031
         {
             Log.Undecidable(logger, e);
-            _isUndecidable = true;
+            _hasFailed = true;
             return null;
         }
     }
@@ -44,7 +44,7 @@ internal sealed class MetadataDecision<TResult>(
     /// <inheritdoc/>
     protected override void Completed(CommandOutcome outcome)
     {
-        if (outcome == CommandOutcome.Committed && !_isUndecidable)
+        if (outcome == CommandOutcome.Committed && !_hasFailed)
         {
             _completion.TrySetResult(_result);
             return;

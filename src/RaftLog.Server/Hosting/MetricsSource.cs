@@ -31,7 +31,7 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
                 IsInternal = TopicNames.IsInternal(partition.Name.Topic),
                 LastStableOffset = status.LastStableOffset.Value,
                 IsRefilling = partition.IsRefilling,
-                IsDamaged = partition.Damage is not null && status.Health < PartitionHealth.Failed,
+                IsDamaged = partition.Corruption is not null && status.Health < ReplicaHealth.Failed,
             };
         }
 
@@ -68,11 +68,11 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             node.Network?.Connected.Intersect(peers).Count() ?? 0,
             metadata.CommitIndex.Value,
             RoleOf(metadata.Health, metadata.Leader == member.Metadata.SelfId),
-            node.Host.SleepingCount)
+            node.Host.QuiescedCount)
         {
-            Moves = node.Host.MovesUnderWay,
+            Moves = node.Host.ReassignmentsInProgress,
             IsClockTrusted = node.Host.IsClockTrusted,
-            ClockDifference = member.ClockDifference,
+            ClockDifference = member.ClockSkew,
             MessagesDropped = node.Network?.MessagesDropped ?? 0,
             FollowerLags = [.. node.Host.FollowerLags.Select(static lag => (lag.Follower.Value, lag.Entries))],
         };
@@ -83,9 +83,9 @@ internal sealed class MetricsSource(BrokerNode node, ClusterMember member) : IBr
             ? topic.Partitions[partition.Id.Partition].Assignment.CopyCount()
             : 1;
 
-    private static ReplicaRole RoleOf(PartitionHealth health, bool isLeader)
+    private static ReplicaRole RoleOf(ReplicaHealth health, bool isLeader)
     {
-        if (health >= PartitionHealth.Failed) return ReplicaRole.Failed;
+        if (health >= ReplicaHealth.Failed) return ReplicaRole.Failed;
         return isLeader ? ReplicaRole.Leader : ReplicaRole.Follower;
     }
 }

@@ -41,7 +41,7 @@ internal sealed class PartitionApplier
     private long _appliedIndex;
 
     // The last placement sent to each open partition. Resending it would needlessly wake a quiesced group.
-    private readonly Dictionary<RaftGroupId, Placement> _told = [];
+    private readonly Dictionary<RaftGroupId, Placement> _appliedPlacements = [];
     private long _sweepFrom = long.MaxValue;
     private bool _isSwept;
     private bool _awaitsController;
@@ -70,13 +70,13 @@ internal sealed class PartitionApplier
     /// <summary>Starts the loop.</summary>
     /// <param name="awaitsController">
     /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then opened until the metadata
-    /// reaches the index given to <see cref="CurrentFrom"/>.
+    /// reaches the index given to <see cref="SetRegistrationIndex"/>.
     /// </param>
     internal void Start(bool awaitsController)
     {
         _awaitsController = awaitsController;
-        _host.PartitionsDeleted += LookAgain;
-        Unopened.Due += LookAgain;
+        _host.PartitionsDeleted += Wake;
+        Unopened.Due += Wake;
         _loop = Task.Run(ApplyAllAsync);
     }
 
@@ -93,7 +93,7 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>Sets the controller's commit index at this broker's registration. Images at or after that index are no older than this run.</summary>
-    internal void CurrentFrom(LogIndex index)
+    internal void SetRegistrationIndex(LogIndex index)
     {
         Volatile.Write(ref _sweepFrom, index.Value);
         _signals.Writer.TryWrite(true);
@@ -117,26 +117,26 @@ internal sealed class PartitionApplier
     internal async Task SettledAsync()
     {
         await AppliedAsync();
-        await SettledAsync(_host.Partitions.Select(static partition => partition.Id), ControllerTimeouts.ForLeaders);
+        await SettledAsync(_host.Partitions.Select(static partition => partition.Id), ControllerTimeouts.LeaderWaitMax);
     }
 
-    /// <summary>Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after <paramref name="patience"/>.</summary>
-    internal async Task SettledAsync(IEnumerable<RaftGroupId> groups, TimeSpan patience)
+    /// <summary>Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after <paramref name="timeout"/>.</summary>
+    internal async Task SettledAsync(IEnumerable<RaftGroupId> groups, TimeSpan timeout)
     {
         var settled = Task.WhenAll(groups.Select(group => _host.TryGet(group, out var partition) ? partition.Settled : Task.CompletedTask));
-        if (!settled.IsCompleted) await Task.WhenAny(settled, Task.Delay(patience, _time));
+        if (!settled.IsCompleted) await Task.WhenAny(settled, Task.Delay(timeout, _time));
     }
 
     /// <summary>Applies the queued image and stops the loop.</summary>
     internal Task StopAsync()
     {
-        _host.PartitionsDeleted -= LookAgain;
+        _host.PartitionsDeleted -= Wake;
         Unopened.Dispose();
         _signals.Writer.TryComplete();
         return _loop;
     }
 
-    private void LookAgain() => _signals.Writer.TryWrite(true);
+    private void Wake() => _signals.Writer.TryWrite(true);
 
     private async Task ApplyAllAsync()
     {
@@ -192,12 +192,12 @@ internal sealed class PartitionApplier
         if (configsDiffer) ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
         if (!ReferenceEquals(before.TopicsById, image.TopicsById))
         {
-            DeleteGone(before, image);
-            FollowSurvivors(before, image);
-            DeleteMovedAway(before, image);
+            DeleteRemovedTopics(before, image);
+            ApplyUncleanElections(before, image);
+            DeleteReassigned(before, image);
             OpenNew(before, image);
             _witnesses.Apply(image.TopicsById.Values.Where(topic => !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)));
-            TellPlacements(before, image);
+            ApplyPlacements(before, image);
         }
 
         DeleteLeftovers(image);
@@ -206,7 +206,7 @@ internal sealed class PartitionApplier
     }
 
     /// <summary>Removes the partitions of deleted topics from lookups immediately. Their files are deleted in the background.</summary>
-    private void DeleteGone(MetadataImage before, MetadataImage image)
+    private void DeleteRemovedTopics(MetadataImage before, MetadataImage image)
     {
         foreach (var topic in before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id)))
         {
@@ -219,46 +219,46 @@ internal sealed class PartitionApplier
     /// <summary>
     /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or gives up its log (ADR 0013).
     /// </summary>
-    private void FollowSurvivors(MetadataImage before, MetadataImage image)
+    private void ApplyUncleanElections(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
             if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
             foreach (var partition in topic.Partitions)
             {
-                if (partition.Survivor is { } survivor) Try(topic, partition.Index, () => FollowSurvivor(topic, partition, survivor));
+                if (partition.Survivor is { } survivor) Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition, survivor));
             }
         }
     }
 
-    private void FollowSurvivor(TopicImage topic, PartitionImage partition, PartitionSurvivor survivor)
+    private void ApplyUncleanElection(TopicImage topic, PartitionImage partition, PartitionSurvivor survivor)
     {
         var group = topic.GroupOf(partition.Index);
         var name = new TopicPartition(topic.Name, partition.Index);
 
         // The replacement replica needs its placement sent again.
-        if (_host.Survivors.IsOutdated(group, survivor.Epoch)) _told.Remove(group);
-        var isLed = partition.LeaderEpoch > survivor.Epoch;
+        if (_host.UncleanRecovery.IsOutdated(group, survivor.Epoch)) _appliedPlacements.Remove(group);
+        var hasLeader = partition.LeaderEpoch > survivor.Epoch;
 
         // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as a backup. Taking over now
         // would fork the log.
-        var isOver = isLed && partition.State.Voters.Copies().Any(copy => copy != _self);
-        if (survivor.Replica == _self && !isOver) _host.Survivors.GoOnAlone(group, name, survivor.Epoch);
-        else _host.Survivors.Follow(group, name, survivor.Epoch, isLed, isWanted: IsMine(partition));
+        var isOver = hasLeader && partition.State.Voters.Copies().Any(copy => copy != _self);
+        if (survivor.Replica == _self && !isOver) _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
+        else _host.UncleanRecovery.Follow(group, name, survivor.Epoch, hasLeader, isAssigned: IsAssignedLocally(partition));
     }
 
     /// <summary>
     /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration without them. Until then the
     /// replica is kept.
     /// </summary>
-    private void DeleteMovedAway(MetadataImage before, MetadataImage image)
+    private void DeleteReassigned(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
             if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
             foreach (var partition in topic.Partitions)
             {
-                if (IsMine(partition) || partition.State.LeaderEpoch < Term.Zero) continue;
+                if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero) continue;
                 Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
             }
         }
@@ -286,7 +286,7 @@ internal sealed class PartitionApplier
         {
             if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length) continue;
             var partition = topic.Partitions[group.Partition];
-            if (IsMine(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition)) continue;
+            if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition)) continue;
             Try(topic, partition.Index, () =>
             {
                 Open(image, topic, partition);
@@ -301,19 +301,19 @@ internal sealed class PartitionApplier
     /// </summary>
     private void DeleteLeftovers(MetadataImage image)
     {
-        if (AwaitedHere(image) is { Count: > 0 } awaited)
+        if (PendingDeletions(image) is { Count: > 0 } awaited)
             _host.DeletePartitions(ReplicasOf(awaited).Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition))).ToList());
     }
 
     /// <summary>Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.</summary>
     private void ConfirmDeletions(MetadataImage image)
     {
-        if (AwaitedHere(image) is not { Count: > 0 } awaited) return;
+        if (PendingDeletions(image) is not { Count: > 0 } awaited) return;
         var gone = awaited.Keys.Except(ReplicasOf(awaited).Select(static group => group.TopicId)).ToList();
         if (gone.Count > 0) Deleted?.Invoke(gone);
     }
 
-    private Dictionary<Guid, DeletedTopicImage>? AwaitedHere(MetadataImage image) => image.DeletedTopics.IsEmpty
+    private Dictionary<Guid, DeletedTopicImage>? PendingDeletions(MetadataImage image) => image.DeletedTopics.IsEmpty
         ? null
         : image.DeletedTopics.Values.Where(topic => topic.AwaitedBrokers.Contains(_self.Node.Value)).ToDictionary(static topic => topic.Id);
 
@@ -328,7 +328,7 @@ internal sealed class PartitionApplier
             if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
             foreach (var partition in topic.Partitions)
             {
-                if (IsMine(partition) && !IsOutdated(topic, partition) && !_host.TryGet(topic.GroupOf(partition.Index), out _)) wanted.Add((topic, partition));
+                if (IsAssignedLocally(partition) && !IsOutdated(topic, partition) && !_host.TryGet(topic.GroupOf(partition.Index), out _)) wanted.Add((topic, partition));
             }
         }
 
@@ -347,8 +347,8 @@ internal sealed class PartitionApplier
 #pragma warning restore CA1031
         {
             var reason = (e is StorageFailedException ? e.InnerException ?? e : e).Message;
-            var pause = Unopened.Add(new UnopenedPartition(topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index), reason));
-            Log.PartitionNotOpened(_logger, topic.Name, partition.Index, pause.TotalSeconds, e);
+            var backoff = Unopened.Add(new UnopenedPartition(topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index), reason));
+            Log.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
         }
     }
 
@@ -357,7 +357,7 @@ internal sealed class PartitionApplier
     {
         foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
         {
-            var isWanted = Find(image, group) is var (topic, partition) && (IsMine(partition) ? !IsOutdated(topic, partition) : _witnesses.IsMine(partition));
+            var isWanted = Find(image, group) is var (topic, partition) && (IsAssignedLocally(partition) ? !IsOutdated(topic, partition) : _witnesses.IsAssignedLocally(partition));
             if (!isWanted) Unopened.Remove(group);
         }
 
@@ -365,10 +365,10 @@ internal sealed class PartitionApplier
         foreach (var group in Unopened.DueNow.ToList())
         {
             if (Find(image, group) is not { } found) continue;
-            if (IsMine(found.Partition))
+            if (IsAssignedLocally(found.Partition))
             {
                 TryOpen(found.Topic, found.Partition, () => Open(image, found.Topic, found.Partition));
-                TellPlacement(found.Topic, found.Partition);
+                ApplyPlacement(found.Topic, found.Partition);
             }
             else
             {
@@ -377,7 +377,7 @@ internal sealed class PartitionApplier
         }
 
         _witnesses.Apply(withWitnesses.Values);
-        Unopened.WaitForNext();
+        Unopened.ScheduleRetry();
     }
 
     private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
@@ -385,15 +385,15 @@ internal sealed class PartitionApplier
 
     /// <summary>True if an unclean election superseded the local replica's log. The replica stays closed until the survivor leads.</summary>
     private bool IsOutdated(TopicImage topic, PartitionImage partition) =>
-        partition.Survivor is { } survivor && survivor.Replica != _self && _host.Survivors.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
+        partition.Survivor is { } survivor && survivor.Replica != _self && _host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
 
     /// <summary>True if this replica is a current or target member. A replica of this broker's previous data directory does not count.</summary>
-    private bool IsMine(PartitionImage partition) => partition.IsPlacedOn(_self);
+    private bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_self);
 
     private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         // Retry the takeover in case it failed earlier.
-        if (partition.Survivor is { } survivor && survivor.Replica == _self) FollowSurvivor(topic, partition, survivor);
+        if (partition.Survivor is { } survivor && survivor.Replica == _self) ApplyUncleanElection(topic, partition, survivor);
         return _host.OpenPartition(
             topic.GroupOf(partition.Index),
             new TopicPartition(topic.Name, partition.Index),
@@ -407,33 +407,33 @@ internal sealed class PartitionApplier
     private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) => [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
 
     /// <summary>Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.</summary>
-    private void TellPlacements(MetadataImage before, MetadataImage image)
+    private void ApplyPlacements(MetadataImage before, MetadataImage image)
     {
         foreach (var (id, topic) in image.TopicsById)
         {
             if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
-            foreach (var partition in topic.Partitions) TellPlacement(topic, partition);
+            foreach (var partition in topic.Partitions) ApplyPlacement(topic, partition);
         }
 
         foreach (var id in before.TopicsById.Keys.Where(id => !image.TopicsById.ContainsKey(id)))
         {
-            foreach (var partition in before.TopicsById[id].Partitions) _told.Remove(new RaftGroupId(id, partition.Index));
+            foreach (var partition in before.TopicsById[id].Partitions) _appliedPlacements.Remove(new RaftGroupId(id, partition.Index));
         }
     }
 
-    private void TellPlacement(TopicImage topic, PartitionImage partition)
+    private void ApplyPlacement(TopicImage topic, PartitionImage partition)
     {
         var group = topic.GroupOf(partition.Index);
         if (!_host.TryGet(group, out var open))
         {
-            _told.Remove(group);
+            _appliedPlacements.Remove(group);
             return;
         }
 
-        var wanted = new Placement(partition.Target, partition.IsMoving ? partition.Target[0].Node : partition.PreferredLeader);
-        if (_told.TryGetValue(group, out var told) && told.IsSameAs(wanted)) return;
-        _told[group] = wanted;
-        open.SetTarget(partition.IsMoving ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null);
+        var wanted = new Placement(partition.Target, partition.HasTarget ? partition.Target[0].Node : partition.PreferredLeader);
+        if (_appliedPlacements.TryGetValue(group, out var applied) && applied.IsSameAs(wanted)) return;
+        _appliedPlacements[group] = wanted;
+        open.SetTarget(partition.HasTarget ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null);
         open.PreferLeader(wanted.Preferred);
     }
 
@@ -446,7 +446,7 @@ internal sealed class PartitionApplier
     private void ConfigureHost(MetadataImage image)
     {
         var broker = _configs.BrokerSettings(image);
-        _host.LimitCatchUp(broker.LeaderReplicationThrottledRate);
+        _host.ThrottleCatchUp(broker.LeaderReplicationThrottledRate);
         _host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
         _host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
         _host.Cleaner.Options = CompactionConfigs.OfBroker(broker, KeyMapBytesMax);
@@ -463,7 +463,7 @@ internal sealed class PartitionApplier
     }
 
     private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
-        PartitionSettingsOf(CompactionConfigs.ForQuickLoads(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel) with { IsInternal = topic.IsInternal };
+        PartitionSettingsOf(CompactionConfigs.CapInternalTopicSettings(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel) with { IsInternal = topic.IsInternal };
 
     private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
     {

@@ -22,15 +22,15 @@ internal sealed class PeerTls : IDisposable
 
     /// <summary>Loads the files. Returns null if TLS is not configured.</summary>
     /// <param name="options">The file paths.</param>
-    /// <param name="showExpiry">See <see cref="TlsIdentity"/>.</param>
+    /// <param name="reportExpiry">See <see cref="TlsIdentity"/>.</param>
     /// <param name="time">The clock for certificate validity checks.</param>
     /// <param name="logger">Logs rejected, renewed and expiring certificates.</param>
     /// <exception cref="BrokerStartException">A file is unreadable, or other brokers would not accept its contents.</exception>
-    internal static PeerTls? Open(PeerTlsOptions options, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
+    internal static PeerTls? Open(PeerTlsOptions options, Action<string, DateTimeOffset> reportExpiry, TimeProvider time, ILogger logger)
     {
         if (options is not { Certificate: { } certificate, Key: { } key, Ca: { } ca }) return null;
         var files = new TlsFiles("cluster.listener.tls", certificate, key, ca);
-        return new PeerTls(new TlsIdentity(files, showExpiry, time, logger), logger);
+        return new PeerTls(new TlsIdentity(files, reportExpiry, time, logger), logger);
     }
 
     /// <inheritdoc/>
@@ -40,13 +40,13 @@ internal sealed class PeerTls : IDisposable
     internal void Watch() => _identity.Watch(CheckInterval);
 
     /// <summary>Returns the handshake options for an inbound peer connection.</summary>
-    internal SslServerAuthenticationOptions ForAccepting()
+    internal SslServerAuthenticationOptions ServerOptions()
     {
         var credentials = _identity.Current();
         var authorities = credentials.Authorities!; // peer TLS always has a CA file
         return new SslServerAuthenticationOptions
         {
-            ServerCertificateContext = credentials.Own,
+            ServerCertificateContext = credentials.Local,
             ClientCertificateRequired = true,
             CertificateChainPolicy = authorities.Policy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
@@ -55,14 +55,14 @@ internal sealed class PeerTls : IDisposable
     }
 
     /// <summary>Returns the handshake options for an outbound peer connection.</summary>
-    internal SslClientAuthenticationOptions ForDialling(PeerAddress address)
+    internal SslClientAuthenticationOptions ClientOptions(PeerAddress address)
     {
         var credentials = _identity.Current();
         var authorities = credentials.Authorities!; // peer TLS always has a CA file
         return new SslClientAuthenticationOptions
         {
             TargetHost = address.Host,
-            ClientCertificateContext = credentials.Own,
+            ClientCertificateContext = credentials.Local,
             CertificateChainPolicy = authorities.Policy(),
             RemoteCertificateValidationCallback = (_, certificate, chain, errors) => ProblemWith($"{address}", authorities, certificate, chain, errors) is { } problem
                 ? throw new PeerCertificateException(problem)
@@ -70,10 +70,10 @@ internal sealed class PeerTls : IDisposable
         };
     }
 
-    private string? ProblemWith(string who, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    private string? ProblemWith(string peer, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        var problem = authorities.ProblemWithOther(certificate, chain, errors);
-        if (problem is not null) Log.PeerCertificateRefused(_logger, who, problem);
+        var problem = authorities.ValidateRemote(certificate, chain, errors);
+        if (problem is not null) Log.PeerCertificateRefused(_logger, peer, problem);
         return problem;
     }
 }

@@ -11,7 +11,7 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
     public void ConnectionOpened(string listener) => metrics.Connections.Opened(listener);
 
     /// <inheritdoc/>
-    public void ConnectionRefused(string listener, string limit) => metrics.Connections.Refused(listener, limit);
+    public void ConnectionRejected(string listener, string limit) => metrics.Connections.Refused(listener, limit);
 
     /// <inheritdoc/>
     public void ConnectionClosed(string listener, ConnectionCloseReason end)
@@ -31,13 +31,13 @@ internal sealed class RequestMetricsAdapter(BrokerMetrics metrics) : IRequestMet
     }
 
     /// <inheritdoc/>
-    public void SoftwareSeen(string name, string version) => metrics.Connections.SoftwareSeen(name, version);
+    public void SoftwareConnected(string name, string version) => metrics.Connections.SoftwareSeen(name, version);
 
     /// <inheritdoc/>
-    public void SoftwareGone(string name, string version) => metrics.Connections.SoftwareGone(name, version);
+    public void SoftwareDisconnected(string name, string version) => metrics.Connections.SoftwareGone(name, version);
 
     /// <inheritdoc/>
-    public void RequestAnswered(ApiKey api, ErrorCode error, in RequestTimes times)
+    public void RequestCompleted(ApiKey api, ErrorCode error, in RequestTimes times)
     {
         metrics.Requests.Completed((short)api, (short)error, times.Total.TotalSeconds);
         metrics.Requests.InPhase((short)api, RequestPhase.Local, times.Local.TotalSeconds);

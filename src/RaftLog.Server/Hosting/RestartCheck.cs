@@ -30,7 +30,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <param name="votersMax">The number of voters that will eventually be healthy. Includes learners, which vote once they catch up.</param>
     /// <param name="copiesMax">The number of those voters that store records.</param>
     /// <param name="inSyncMin">The minimum ISR size for acks=all.</param>
-    internal static bool Survives(RaftConfiguration configuration, IReadOnlyCollection<Member> healthy, int votersMax, int copiesMax, int inSyncMin)
+    internal static bool ToleratesRestart(RaftConfiguration configuration, IReadOnlyCollection<Member> healthy, int votersMax, int copiesMax, int inSyncMin)
     {
         var keepsQuorum = healthy.Count >= votersMax || (healthy.Count > 0 && healthy.All(ElectsWithout));
         return keepsQuorum && healthy.Count(static voter => !voter.IsWitness) >= Math.Min(copiesMax, inSyncMin + 1);
@@ -42,13 +42,13 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// <summary>Returns the reasons not to restart the next broker; empty if it is safe.</summary>
     internal IReadOnlyList<string> Reasons()
     {
-        if (!member.IsInUse || !member.IsCaughtUp) return ["this broker is not registered yet, or not up to date"];
+        if (!member.IsUnfenced || !member.IsCaughtUp) return ["this broker is not registered yet, or not up to date"];
         var leaderless = _replicaHealth.Leaderless();
         string[] unopened = [.. member.Unopened.Select(static each => $"{each.Name}")];
         return
         [
-            .. leaderless.Count > 0 ? [$"without a leader: {ReplicaHealthSnapshot.Some(leaderless)}"] : Array.Empty<string>(),
-            .. unopened.Length > 0 ? [$"cannot be opened here: {ReplicaHealthSnapshot.Some(unopened)}"] : Array.Empty<string>(),
+            .. leaderless.Count > 0 ? [$"without a leader: {ReplicaHealthSnapshot.FormatNames(leaderless)}"] : Array.Empty<string>(),
+            .. unopened.Length > 0 ? [$"cannot be opened here: {ReplicaHealthSnapshot.FormatNames(unopened)}"] : Array.Empty<string>(),
             .. Metadata(),
             .. node.Host.Partitions.Select(ExplainCopy).Concat(node.Host.WitnessedPartitions.Select(ExplainWitness)).OfType<string>().Order(StringComparer.Ordinal),
         ];
@@ -60,8 +60,8 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
         if (status.Leader.IsNone) yield return "the metadata quorum has no leader";
         if (status.ChangesVoters) yield return "the metadata voters are being changed";
         var voters = status.Configuration.Voters;
-        var healthy = voters.Where(voter => IsThere(voter) && !(status.IsSuspect && voter.Node == member.Metadata.SelfId)).ToList();
-        if (!Survives(new RaftConfiguration { Voters = voters }, healthy, voters.Count, voters.Count, inSyncMin: 1))
+        var healthy = voters.Where(voter => IsAvailable(voter) && !(status.IsSuspect && voter.Node == member.Metadata.SelfId)).ToList();
+        if (!ToleratesRestart(new RaftConfiguration { Voters = voters }, healthy, voters.Count, voters.Count, inSyncMin: 1))
             yield return string.Create(CultureInfo.InvariantCulture, $"the metadata quorum: {healthy.Count} of {voters.Count} voters are available");
         if (AwaitedVoters(voters) is { IsEmpty: false } awaited) yield return $"brokers awaiting promotion to metadata voter: {string.Join(", ", awaited)}";
     }
@@ -72,7 +72,7 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
     /// </summary>
     private ImmutableSortedSet<int> AwaitedVoters(IEnumerable<Member> voters)
     {
-        var due = MetadataMachine.FindSeats(_image, [.. node.Options.Cluster.Seeds.Select(static seed => seed.Id)]);
+        var due = MetadataMachine.FindAutoJoinVoters(_image, [.. node.Options.Cluster.Seeds.Select(static seed => seed.Id)]);
         return due.Union(_image.MetadataVoters.Intersect(_image.Brokers.Keys)).Except(voters.Select(static voter => voter.Node.Value));
     }
 
@@ -99,18 +99,18 @@ internal sealed class RestartCheck(BrokerNode node, ClusterMember member)
 
     private string? Explain(TopicPartition name, PartitionImage partition, ImmutableArray<Member> voters, ImmutableArray<NodeId> inSync, int inSyncMin, bool isWitnessUnhealthy)
     {
-        var wanted = partition.IsMoving ? partition.Target : partition.Assignment;
+        var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
         var votersMax = Math.Max(voters.Length, wanted.Length);
         var copiesMax = Math.Max(voters.Count(static voter => !voter.IsWitness), wanted.CopyCount());
-        var healthy = voters.Where(voter => IsThere(voter) && (voter.IsWitness ? !isWitnessUnhealthy : inSync.Contains(voter.Node))).ToList();
-        if (Survives(new RaftConfiguration { Voters = voters }, healthy, votersMax, copiesMax, inSyncMin)) return null;
+        var healthy = voters.Where(voter => IsAvailable(voter) && (voter.IsWitness ? !isWitnessUnhealthy : inSync.Contains(voter.Node))).ToList();
+        if (ToleratesRestart(new RaftConfiguration { Voters = voters }, healthy, votersMax, copiesMax, inSyncMin)) return null;
         var witnesses = healthy.Count(static voter => voter.IsWitness);
-        var state = isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsThere(voter)) ? "not in sync" : "offline";
+        var state = isWitnessUnhealthy && voters.Any(voter => voter.IsWitness && IsAvailable(voter)) ? "not in sync" : "offline";
         var witness = witnesses < votersMax - copiesMax ? $", and its witness is {state}" : "";
         return string.Create(CultureInfo.InvariantCulture, $"{name}: {healthy.Count - witnesses} of {copiesMax} replicas are in sync{witness}");
     }
 
     /// <summary>True if the voter is registered, unfenced and reachable from this broker.</summary>
-    private bool IsThere(Member voter) =>
-        _image.IsInUse(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
+    private bool IsAvailable(Member voter) =>
+        _image.IsReplicaLive(new ReplicaIdentity(voter.Node, voter.ReplicaUuid)) && (voter.Node == member.Metadata.SelfId || node.Host.AlivePeers.Contains(voter.Node));
 }

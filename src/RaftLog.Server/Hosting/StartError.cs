@@ -7,7 +7,7 @@ namespace RaftLog.Server.Hosting;
 internal static class StartError
 {
     /// <exception cref="BrokerStartException">The action failed for a reason that an operator can fix.</exception>
-    internal static T Explain<T>(Func<T> action)
+    internal static T Wrap<T>(Func<T> action)
     {
         try
         {

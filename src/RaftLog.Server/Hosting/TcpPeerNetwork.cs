@@ -21,7 +21,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     private Dictionary<NodeId, PeerAddress> _peers = [];
 
     internal TcpPeerNetwork(
-        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryGenerations ages, PayloadPool payloads, CertificateMetrics certificates,
+        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryGenerations generations, PayloadPool payloads, CertificateMetrics certificates,
         TimeProvider time, ILoggerFactory loggers)
     {
         _clusterId = self.ClusterId;
@@ -31,10 +31,10 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
             SelfId = self.Node,
             NodeUuid = self.NodeUuid,
             Incarnation = self.Incarnation,
-            Ages = ages,
+            Generations = generations,
             SharedSecret = ClusterSecret.Read(options.SecretFile),
-            ServerTls = _tls is null ? null : _tls.ForAccepting,
-            ClientTls = _tls is null ? null : _tls.ForDialling,
+            ServerTls = _tls is null ? null : _tls.ServerOptions,
+            ClientTls = _tls is null ? null : _tls.ClientOptions,
             IsTlsRequired = options.Listener.Tls.Required,
             LoggerFactory = loggers,
             Payloads = payloads,
@@ -51,7 +51,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     [
         .. (_transport?.ListPeers() ?? []).Select(static p => p.IsConnected
             ? new LinkStatus(p.Node.Value, IsUp: true, p.RoundTrip, Failure: null)
-            : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRefused)),
+            : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRejected)),
     ];
 
     /// <inheritdoc/>
@@ -76,10 +76,10 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     }
 
     /// <inheritdoc/>
-    public Task HeardAsync() => _transport?.HeardAsync() ?? Task.CompletedTask;
+    public Task WaitForFirstContactAsync() => _transport?.WaitForFirstAttemptsAsync() ?? Task.CompletedTask;
 
     /// <inheritdoc/>
-    public void EnterCluster(string clusterId) => _transport?.BindToCluster(clusterId);
+    public void BindToCluster(string clusterId) => _transport?.BindToCluster(clusterId);
 
     /// <inheritdoc/>
     public Task OnConnectedAsync(ConnectionContext connection)
@@ -97,7 +97,7 @@ internal sealed class TcpPeerNetwork : IPeerNetwork
     public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
 
     /// <inheritdoc/>
-    public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendSleep(to, step, tie);
+    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendQuiesce(to, step, tie);
 
     /// <inheritdoc/>
     public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>

@@ -36,7 +36,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly List<ListenAddress> _addresses;
     private readonly List<ListenerTls?> _tls = [];
-    private readonly List<SaslListenerSettings?> _logins;
+    private readonly List<SaslListenerSettings?> _sasl;
     private readonly ListenerTls? _adminTls;
     private readonly ConnectionLimiter _adminConnections;
     private readonly ConnectionLimiter _waitingConnections;
@@ -69,7 +69,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         foreach (var address in _addresses.Take(options.Listeners.Count)) address.EndPoint.Slots = clients;
         _addresses[options.Listeners.Count].EndPoint.Slots = limits.AdminConnections.CreateSlots("admin", metrics.Resources, logger);
         _peerAddress?.EndPoint.Slots = limits.PeerConnections.CreateSlots("peers", metrics.Resources, logger);
-        _logins = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
+        _sasl = [.. options.Listeners.Select((listener, i) => SaslListenerSettings.Of(listener, i, time, logger))];
         foreach (var listener in options.Listeners) _tls.Add(ListenerTls.Open(listener, _tls.Count, metrics.Certificates.Expire, time, logger));
         if (options.Admin.Tls.Certificate is not null) _tls.Add(_adminTls = ListenerTls.Open(options.Admin.Tls, AdminChecks.Tls, metrics.Certificates.Expire, time, logger));
         _access = new AdminAccess(options.Admin.TokenFile is { } file ? new ScraperToken(file, time, logger) : null, _adminTls, time, logger);
@@ -84,10 +84,10 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var blocks = _app.Services.GetRequiredService<SocketBlockPool>();
         metrics.Resources.WatchMemory("sockets", () => blocks.RentedBytes + blocks.RetainedBytes);
         _app.Use(next => context => _api.InvokeAsync(context, next)); // the admin API does its own access control
-        if (AdminChecks.WantsLogins(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
+        if (AdminChecks.EndpointRequiresAuthentication(options.Admin)) _app.Use(next => context => _access.InvokeAsync(context, next));
         _app.Use(next => context => files.InvokeAsync(context, next));
         var hosts = new HostCheck(options);
-        if (!AdminChecks.WantsLogins(options.Admin) && !options.Admin.Insecure) _app.Use(next => context => hosts.InvokeAsync(context, next));
+        if (!AdminChecks.EndpointRequiresAuthentication(options.Admin) && !options.Admin.Insecure) _app.Use(next => context => hosts.InvokeAsync(context, next));
         _app.UseRouting();
         _app.MapAdminEndpoints(metrics, health);
         foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);
@@ -110,7 +110,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var advertised = _options.Listeners.Select((listener, i) => AdvertisedOf(listener, bound[i])).ToList();
         for (var i = 0; i < advertised.Count; i++)
         {
-            if (_tls[i]?.IsFor(advertised[i].Host) == false) Log.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
+            if (_tls[i]?.MatchesHostname(advertised[i].Host) == false) Log.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
         }
 
         var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
@@ -128,7 +128,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     }
 
     /// <summary>The file watchers, which live as long as the sockets.</summary>
-    private IEnumerable<IDisposable?> Owned() => [.. _tls, .. _logins.Select(static rules => rules?.Tokens)];
+    private IEnumerable<IDisposable?> Owned() => [.. _tls, .. _sasl.Select(static rules => rules?.Tokens)];
 
     /// <summary>Advertises the bound IP address instead of localhost, which not every client can resolve.</summary>
     private static BrokerEndpoint AdvertisedOf(ListenerOptions listener, IPEndPoint bound)
@@ -148,13 +148,13 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         });
         foreach (var (listener, address, tls) in _options.Listeners.Zip(_addresses, _tls))
         {
-            var logins = _logins[_options.Listeners.IndexOf(listener)];
+            var sasl = _sasl[_options.Listeners.IndexOf(listener)];
             kestrel.Listen(address.EndPoint, listen =>
             {
                 listen.Run(async connection =>
                 {
                     if (await OpenedAsync(connection, listener.Name) is { } services)
-                        await new KafkaListener(listener.Name, services, tls, logins).OnConnectedAsync(connection);
+                        await new KafkaListener(listener.Name, services, tls, sasl).OnConnectedAsync(connection);
                 });
                 _kafka.Add(listen);
             });
@@ -164,7 +164,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         {
             listen.Protocols = HttpProtocols.Http1;
             listen.Use(next => connection => AdmitAsync(connection, next));
-            if (_adminTls is not null) listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = handshake => ValueTask.FromResult(Show(_adminTls, handshake.Connection)) });
+            if (_adminTls is not null) listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = handshake => ValueTask.FromResult(AdminTlsOptions(_adminTls, handshake.Connection)) });
             _admin = listen;
         });
         if (_peerAddress is null) return;
@@ -203,7 +203,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
     /// Returns the admin endpoint's handshake options. A connection with a revoked certificate is aborted at Kestrel's next heartbeat; the reason is
     /// logged when the client reconnects.
     /// </summary>
-    private SslServerAuthenticationOptions Show(ListenerTls tls, ConnectionContext connection) => tls.ForAccepting(
+    private SslServerAuthenticationOptions AdminTlsOptions(ListenerTls tls, ConnectionContext connection) => tls.CreateServerOptions(
         why => _access.CertificateRejected(connection.RemoteEndPoint, why),
         certificate => connection.Features.GetRequiredFeature<IConnectionHeartbeatFeature>().OnHeartbeat(
             _ =>

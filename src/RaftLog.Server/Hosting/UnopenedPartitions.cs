@@ -15,7 +15,7 @@ internal sealed record UnopenedPartition(RaftGroupId Group, TopicPartition Name,
 /// </summary>
 internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
 {
-    private const int PauseSecondsMax = 30;
+    private const int BackoffSecondsMax = 30;
 
     private readonly ConcurrentDictionary<RaftGroupId, (UnopenedPartition Partition, int Failures, long DueAt)> _partitions = new();
     private ITimer? _timer;
@@ -33,16 +33,16 @@ internal sealed class UnopenedPartitions(TimeProvider time) : IDisposable
     internal TimeSpan Add(UnopenedPartition partition)
     {
         var failures = _partitions.TryGetValue(partition.Group, out var known) ? known.Failures + 1 : 1;
-        var pause = ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(PauseSecondsMax), failures);
-        _partitions[partition.Group] = (partition, failures, time.GetTimestamp() + (long)(pause.TotalSeconds * time.TimestampFrequency));
-        return pause;
+        var backoff = ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
+        _partitions[partition.Group] = (partition, failures, time.GetTimestamp() + (long)(backoff.TotalSeconds * time.TimestampFrequency));
+        return backoff;
     }
 
     /// <summary>Removes a partition that has opened or is no longer assigned. Returns false if it was not listed.</summary>
     internal bool Remove(RaftGroupId group) => _partitions.TryRemove(group, out _);
 
     /// <summary>Schedules <see cref="Due"/> for the next retry. Must not be called concurrently.</summary>
-    internal void WaitForNext()
+    internal void ScheduleRetry()
     {
         if (_partitions.IsEmpty) return;
         var dueAt = _partitions.Min(static each => each.Value.DueAt);

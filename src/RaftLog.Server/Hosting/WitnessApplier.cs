@@ -15,15 +15,15 @@ namespace RaftLog.Server.Hosting;
 /// <param name="host">Hosts the witnesses.</param>
 /// <param name="self">This broker.</param>
 /// <param name="tryOpen">Opens a witness. After a failure, its topic is passed to <see cref="Apply"/> again.</param>
-/// <param name="tryIt">Runs any other step for one partition, logging a failure and continuing.</param>
+/// <param name="tryApply">Runs any other step for one partition, logging a failure and continuing.</param>
 internal sealed class WitnessApplier(
-    ReplicationHost host, ReplicaIdentity self, Action<TopicImage, PartitionImage, Action> tryOpen, Action<TopicImage, int, Action> tryIt)
+    ReplicationHost host, ReplicaIdentity self, Action<TopicImage, PartitionImage, Action> tryOpen, Action<TopicImage, int, Action> tryApply)
 {
     private readonly ReplicaIdentity _witness = self.AsWitness();
     private readonly ConcurrentDictionary<RaftGroupId, bool> _open = [];
 
     /// <summary>True if this broker is a current or target witness of the partition.</summary>
-    internal bool IsMine(PartitionImage partition) => partition.IsPlacedOn(_witness);
+    internal bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_witness);
 
     /// <summary>Reconciles the witnesses of topics that are new, changed or due for a retry.</summary>
     internal void Apply(IEnumerable<TopicImage> topics)
@@ -34,12 +34,12 @@ internal sealed class WitnessApplier(
             foreach (var partition in topic.Partitions)
             {
                 // Delete a witness superseded by an unclean election. It holds no records, and must not vote for the abandoned log (ADR 0013).
-                if (partition.Survivor is { } survivor && host.Survivors.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch))
-                    ThrowOut(topic, partition, excludedAt: null);
+                if (partition.Survivor is { } survivor && host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index).ForWitness, survivor.Epoch))
+                    DeleteWitness(topic, partition, excludedAt: null);
                 var isOpen = _open.ContainsKey(topic.GroupOf(partition.Index));
-                if (IsMine(partition) == isOpen) continue;
+                if (IsAssignedLocally(partition) == isOpen) continue;
                 if (!isOpen) wanted.Add((topic, partition));
-                else if (partition.State.IsReported) ThrowOut(topic, partition, partition.State.ConfigurationIndex);
+                else if (partition.State.IsReported) DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
             }
         }
 
@@ -60,10 +60,10 @@ internal sealed class WitnessApplier(
     {
         foreach (var group in host.ListWitnessLeftovers())
         {
-            if (!image.TryGetPartition(group, out var partition) || IsMine(partition) || !partition.State.IsReported) continue;
+            if (!image.TryGetPartition(group, out var partition) || IsAssignedLocally(partition) || !partition.State.IsReported) continue;
             var topic = image.TopicsById[group.TopicId];
             Open(topic, partition);
-            ThrowOut(topic, partition, partition.State.ConfigurationIndex);
+            DeleteWitness(topic, partition, partition.State.ConfigurationIndex);
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class WitnessApplier(
         _open[group] = true;
     });
 
-    private void ThrowOut(TopicImage topic, PartitionImage partition, LogIndex? excludedAt) => tryIt(topic, partition.Index, () =>
+    private void DeleteWitness(TopicImage topic, PartitionImage partition, LogIndex? excludedAt) => tryApply(topic, partition.Index, () =>
     {
         var group = topic.GroupOf(partition.Index);
         host.DeleteExcludedWitness(group, NameOf(topic, partition), partition.State.LeaderEpoch, excludedAt);

@@ -18,7 +18,7 @@ internal readonly record struct DiskBudget(long ReserveBytes, long UncommittedBy
         {
             // Produces stop with up to 1/20 of the volume free, which holds the records in flight from three leaders.
             var total = disk.GetSpace().Total;
-            return total > 0 ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RefuseBelow(total)), total / 64) : None;
+            return total > 0 ? new(Math.Min(ReserveBytesMax, new DiskSpaceMonitor(minFreeDisk).RejectBelow(total)), total / 64) : None;
         }
         catch (DiskException)
         {

@@ -81,7 +81,7 @@ internal readonly record struct MemoryBudget(long? Bytes, bool UsesTls = false)
         UnsentBytesHardMax = Share(8, options.UnsentBytesHardMax),
         RequestElementsMax = (int)Share(2 * RequestElementBytes, options.RequestElementsMax),
         SendBytesMax = Sockets.SendBytesMax,
-        UnauthenticatedConnectionsMax = (int)Share(8 * options.LoginRequestBytesMax, options.UnauthenticatedConnectionsMax),
+        UnauthenticatedConnectionsMax = (int)Share(8 * options.UnauthenticatedRequestBytesMax, options.UnauthenticatedConnectionsMax),
     };
 
     internal FetchOptions Apply(FetchOptions options) => options with

@@ -34,11 +34,11 @@ public static class AdminEndpoints
     public static IEndpointRouteBuilder MapAdminEndpoints(this IEndpointRouteBuilder endpoints, BrokerMetrics metrics, IBrokerHealth health)
     {
         // Plain RequestDelegates: binding by delegate signature would compile expressions at every start.
-        endpoints.MapMethods("/", ReadMethods, context => Answer(context, StatusCodes.Status200OK, Index));
-        endpoints.MapMethods("/healthz", ReadMethods, context => Answer(context, StatusCodes.Status200OK, "ok\n"));
-        endpoints.MapMethods("/startupz", ReadMethods, context => AnswerStarted(context, health));
-        endpoints.MapMethods("/readyz", ReadMethods, context => AnswerReady(context, health));
-        endpoints.MapMethods("/restartz", ReadMethods, context => AnswerRestart(context, health));
+        endpoints.MapMethods("/", ReadMethods, context => Respond(context, StatusCodes.Status200OK, Index));
+        endpoints.MapMethods("/healthz", ReadMethods, context => Respond(context, StatusCodes.Status200OK, "ok\n"));
+        endpoints.MapMethods("/startupz", ReadMethods, context => RespondStarted(context, health));
+        endpoints.MapMethods("/readyz", ReadMethods, context => RespondReady(context, health));
+        endpoints.MapMethods("/restartz", ReadMethods, context => RespondRestart(context, health));
         endpoints.MapMetrics("/metrics", metrics.Registry);
         return endpoints;
     }
@@ -50,12 +50,12 @@ public static class AdminEndpoints
     /// <summary>Omits details from the response, for an unauthenticated client.</summary>
     internal static void HideDetails(HttpContext context) => context.Items[Hidden] = Hidden;
 
-    private static Task AnswerStarted(HttpContext context, IBrokerHealth health) =>
+    private static Task RespondStarted(HttpContext context, IBrokerHealth health) =>
         health.State == BrokerState.Starting
-            ? Answer(context, StatusCodes.Status503ServiceUnavailable, "starting\n")
-            : Answer(context, StatusCodes.Status200OK, "ok\n");
+            ? Respond(context, StatusCodes.Status503ServiceUnavailable, "starting\n")
+            : Respond(context, StatusCodes.Status200OK, "ok\n");
 
-    private static Task AnswerReady(HttpContext context, IBrokerHealth health)
+    private static Task RespondReady(HttpContext context, IBrokerHealth health)
     {
         var state = health.State;
         var checks = health.Checks();
@@ -63,24 +63,24 @@ public static class AdminEndpoints
         var text = new StringBuilder();
         if (context.Request.Query.ContainsKey(Verbose))
         {
-            text.Append(state == BrokerState.Ready ? "[+] " : "[-] ").Append("state: ").Append(InWords(state)).Append('\n');
+            text.Append(state == BrokerState.Ready ? "[+] " : "[-] ").Append("state: ").Append(NameOf(state)).Append('\n');
             foreach (var check in checks) text.Append(MarkOf(check)).Append(check.Name).Append(": ").Append(check.Detail).Append('\n');
         }
 
         text.Append(Summary(isReady, state)).Append('\n');
-        return Answer(context, isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, text.ToString());
+        return Respond(context, isReady ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable, text.ToString());
     }
 
-    private static Task AnswerRestart(HttpContext context, IBrokerHealth health)
+    private static Task RespondRestart(HttpContext context, IBrokerHealth health)
     {
         const int ReasonsMax = 20;
         var reasons = health.ReasonsAgainstRestart();
-        if (reasons.Count == 0) return Answer(context, StatusCodes.Status200OK, "ok\n");
+        if (reasons.Count == 0) return Respond(context, StatusCodes.Status200OK, "ok\n");
         var text = new StringBuilder("not now\n");
-        if (context.Items.ContainsKey(Hidden)) return Answer(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
+        if (context.Items.ContainsKey(Hidden)) return Respond(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
         foreach (var reason in reasons.Take(ReasonsMax)) text.Append(reason).Append('\n');
         if (reasons.Count > ReasonsMax) text.Append(CultureInfo.InvariantCulture, $"and {reasons.Count - ReasonsMax} more\n");
-        return Answer(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
+        return Respond(context, StatusCodes.Status503ServiceUnavailable, text.ToString());
     }
 
     private static string MarkOf(in HealthCheck check)
@@ -92,10 +92,10 @@ public static class AdminEndpoints
     private static string Summary(bool isReady, BrokerState state)
     {
         if (isReady) return "ok";
-        return state == BrokerState.Ready ? "not ready" : InWords(state);
+        return state == BrokerState.Ready ? "not ready" : NameOf(state);
     }
 
-    private static string InWords(BrokerState state) => state switch
+    private static string NameOf(BrokerState state) => state switch
     {
         BrokerState.Starting => "starting",
         BrokerState.Ready => "ready",
@@ -103,7 +103,7 @@ public static class AdminEndpoints
         _ => state.ToString(),
     };
 
-    private static Task Answer(HttpContext context, int status, string text)
+    private static Task Respond(HttpContext context, int status, string text)
     {
         context.Response.StatusCode = status;
         context.Response.ContentType = "text/plain; charset=utf-8";

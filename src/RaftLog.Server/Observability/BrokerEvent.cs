@@ -19,7 +19,7 @@ internal sealed record BrokerEvent(BrokerEventKind Kind, LogLevel Level)
     internal string Text { get; init; } = "";
 
     /// <summary>True for a routine or redundant event, which is listed only if its kind is requested explicitly.</summary>
-    internal bool IsAside { get; init; }
+    internal bool IsRoutine { get; init; }
 
     /// <summary>The topic that the line names.</summary>
     internal string? Topic { get; init; }

@@ -13,7 +13,7 @@ public sealed class CertificateMetrics
             "section");
 
     /// <summary>The certificate expiry time for each configuration section.</summary>
-    internal IEnumerable<(string Section, DateTimeOffset At)> Ends =>
+    internal IEnumerable<(string Section, DateTimeOffset At)> Expiries =>
         _expiry.GetAllLabelValues().Select(labels => (labels[0], DateTimeOffset.FromUnixTimeSeconds((long)_expiry.WithLabels(labels).Value)));
 
     /// <summary>Sets the certificate expiry time for a configuration section.</summary>

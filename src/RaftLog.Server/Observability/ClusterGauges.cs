@@ -13,19 +13,19 @@ internal sealed class ClusterGauges(MetricFactory factory)
     private readonly Gauge _peers = factory.CreateGauge("raftlog_peers", "Registered brokers other than this one.");
     private readonly Gauge _connected = factory.CreateGauge("raftlog_peers_connected", "Peers that this broker is connected to. Should equal raftlog_peers.");
     private readonly Gauge _index = factory.CreateGauge("raftlog_metadata_committed_index", "Last committed index of the cluster's metadata on this broker.");
-    private readonly Gauge _sleeping = factory.CreateGauge("raftlog_raft_groups_asleep", "Idle Raft groups on this broker that are quiesced.");
+    private readonly Gauge _quiesced = factory.CreateGauge("raftlog_raft_groups_asleep", "Idle Raft groups on this broker that are quiesced.");
 
     private readonly Gauge _clock = factory.CreateGauge("raftlog_clock_trusted", "1 normally. 0 for 10 minutes after a clock jump or a suspend, or for a day after a forward jump of more than a day. Time-based retention pauses while it is 0.");
-    private readonly Gauge _clockDifference = factory.CreateGauge("raftlog_clock_difference_seconds", "Largest clock skew between two brokers; 0 except on the controller. Should be below 60, because retention and record timestamps use the clock.");
-    private readonly Gauge _moves = factory.CreateGauge("raftlog_partitions_moving", "Partitions led by this broker with a reassignment in progress.");
+    private readonly Gauge _clockSkew = factory.CreateGauge("raftlog_clock_difference_seconds", "Largest clock skew between two brokers; 0 except on the controller. Should be below 60, because retention and record timestamps use the clock.");
+    private readonly Gauge _reassignments = factory.CreateGauge("raftlog_partitions_moving", "Partitions led by this broker with a reassignment in progress.");
     private readonly Counter _dropped = factory.CreateCounter("raftlog_peer_messages_dropped_total", "Messages to other brokers that were dropped because the connection was down or too slow. Raft resends them as needed.");
     private readonly Gauge _lag = factory.CreateGauge("raftlog_raft_follower_lag_entries", "Log entries by which another broker lags in the partitions led by this broker. Growth means that the follower cannot keep up.", "peer");
 
     public void Set(in ClusterSample sample)
     {
         _clock.Set(sample.IsClockTrusted ? 1 : 0);
-        _clockDifference.Set(sample.ClockDifference.TotalSeconds);
-        _moves.Set(sample.Moves);
+        _clockSkew.Set(sample.ClockDifference.TotalSeconds);
+        _reassignments.Set(sample.Moves);
         _dropped.IncTo(sample.MessagesDropped);
         foreach (var (peer, entries) in sample.FollowerLags ?? []) _lag.WithLabels(peer.ToString(CultureInfo.InvariantCulture)).Set(entries);
         _controller.Set(sample.ControllerId);
@@ -35,6 +35,6 @@ internal sealed class ClusterGauges(MetricFactory factory)
         _peers.Set(sample.Peers);
         _connected.Set(sample.ConnectedPeers);
         _index.Set(sample.MetadataIndex);
-        _sleeping.Set(sample.SleepingGroups);
+        _quiesced.Set(sample.SleepingGroups);
     }
 }

@@ -10,7 +10,7 @@ public sealed class ConnectionMetrics
 
     private readonly Gauge _open;
     private readonly Counter _opened;
-    private readonly Counter _refused;
+    private readonly Counter _rejected;
     private readonly Counter _aborted;
     private readonly Gauge _software;
     private readonly Dictionary<(string Name, string Version), int> _softwareCounts = [];
@@ -21,7 +21,7 @@ public sealed class ConnectionMetrics
         _open = factory.CreateGauge("raftlog_kafka_connections", "Client connections that are open, by listener.", "listener");
         _opened = factory.CreateCounter("raftlog_kafka_connections_opened_total",
             "Client connections accepted, by listener. A high rate means clients that connect for every request.", "listener");
-        _refused = factory.CreateCounter("raftlog_kafka_connections_refused_total",
+        _rejected = factory.CreateCounter("raftlog_kafka_connections_refused_total",
             "Client connections rejected by a connection limit, such as connectionsMax or connectionsPerIpMax.", "listener", "limit");
         _aborted = factory.CreateCounter("raftlog_kafka_connections_aborted_total",
             "Client connections closed by the broker, by reason: protocol (a protocol violation), idle, "
@@ -39,7 +39,7 @@ public sealed class ConnectionMetrics
     {
         _open.WithLabels(listener);
         _opened.WithLabels(listener);
-        foreach (var limit in (string[])["connectionsMax", "connectionsPerIpMax"]) _refused.WithLabels(listener, limit);
+        foreach (var limit in (string[])["connectionsMax", "connectionsPerIpMax"]) _rejected.WithLabels(listener, limit);
         foreach (var cause in (string[])["protocol", "idle", "request_failed", "login", "stale_metadata", "stalled_reader", "internal"]) _aborted.WithLabels(listener, cause);
     }
 
@@ -56,7 +56,7 @@ public sealed class ConnectionMetrics
     /// <summary>A connection was rejected. It is not counted as opened.</summary>
     /// <param name="listener">The listener's name.</param>
     /// <param name="limit">The option that set the limit: <c>connectionsMax</c> or <c>connectionsPerIpMax</c>.</param>
-    public void Refused(string listener, string limit) => _refused.WithLabels(listener, limit).Inc();
+    public void Refused(string listener, string limit) => _rejected.WithLabels(listener, limit).Inc();
 
     /// <summary>The broker closed an open connection; <see cref="Closed"/> is reported as well.</summary>
     /// <param name="listener">The listener's name.</param>

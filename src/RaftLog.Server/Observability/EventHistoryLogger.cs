@@ -37,7 +37,7 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
     };
 
     /// <summary>True for routine lines and lines that duplicate another event. The first occurrence of a warning is never routine.</summary>
-    private static bool IsAside(int eventId, LogLevel level, object? state) => eventId switch
+    private static bool IsRoutine(int eventId, LogLevel level, object? state) => eventId switch
     {
         // Inter-broker connections. They fail repeatedly while a broker is down, and the controller logs its return.
         >= 3000 and < 3100 => level == LogLevel.Information || (level == LogLevel.Warning && ValueIn(state, "Repeated") is not null),
@@ -69,7 +69,7 @@ internal sealed class EventHistoryLogger(ILoggerFactory inner, RecentHistory his
                 history.Add(new BrokerEvent(kind, logLevel)
                 {
                     EventId = eventId.Id,
-                    IsAside = IsAside(eventId.Id, logLevel, state),
+                    IsRoutine = IsRoutine(eventId.Id, logLevel, state),
                     Text = text.Length <= TextCharsMax ? text : text[..TextCharsMax] + "...",
                     Topic = ValueIn(state, "Topic") as string,
                     ConsumerGroup = kind == BrokerEventKind.Group ? ValueIn(state, "Group") as string : null,

@@ -5,7 +5,7 @@ namespace RaftLog.Server.Observability;
 /// <summary>A labeled gauge that removes any series not set between <c>Begin</c> and <c>End</c>.</summary>
 internal sealed class ExpiringGaugeSeries(Gauge gauge)
 {
-    private Dictionary<string, string[]> _shown = new(StringComparer.Ordinal);
+    private Dictionary<string, string[]> _published = new(StringComparer.Ordinal);
     private Dictionary<string, string[]> _next = new(StringComparer.Ordinal);
 
     internal int Count => _next.Count;
@@ -20,11 +20,11 @@ internal sealed class ExpiringGaugeSeries(Gauge gauge)
 
     internal void End()
     {
-        foreach (var (key, labels) in _shown)
+        foreach (var (key, labels) in _published)
         {
             if (!_next.ContainsKey(key)) gauge.RemoveLabelled(labels);
         }
 
-        (_shown, _next) = (_next, _shown);
+        (_published, _next) = (_next, _published);
     }
 }

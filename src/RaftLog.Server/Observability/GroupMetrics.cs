@@ -8,16 +8,16 @@ namespace RaftLog.Server.Observability;
 
 /// <summary>Consumer group metrics: event counters, and gauges read at each scrape.</summary>
 /// <remarks>
-/// Clients choose group ids, so cardinality is limited to the <see cref="GroupsShownMax"/> groups with the most lag and <see cref="LagsShownMax"/>
+/// Clients choose group ids, so cardinality is limited to the <see cref="GroupSeriesMax"/> groups with the most lag and <see cref="LagSeriesMax"/>
 /// per-partition lag series. A separate gauge counts the omitted groups.
 /// </remarks>
 public sealed class GroupMetrics : IGroupObserver
 {
     /// <summary>The maximum number of groups with per-group series.</summary>
-    internal const int GroupsShownMax = 1000;
+    internal const int GroupSeriesMax = 1000;
 
     /// <summary>The maximum number of per-partition lag series.</summary>
-    internal const int LagsShownMax = 10_000;
+    internal const int LagSeriesMax = 10_000;
 
     private const string Others = "(others)";
     private static readonly TimeSpan ScrapeTimeout = TimeSpan.FromSeconds(2);
@@ -32,7 +32,7 @@ public sealed class GroupMetrics : IGroupObserver
     private readonly ExpiringGaugeSeries _members;
     private readonly ExpiringGaugeSeries _lag;
     private readonly ExpiringGaugeSeries _lagMax;
-    private readonly Gauge _left;
+    private readonly Gauge _dropped;
     private readonly bool _perPartition;
     private readonly KafkaNamedMetrics? _kafkaNames;
     private readonly HashSet<string> _rebalanced = new(StringComparer.Ordinal);
@@ -52,7 +52,7 @@ public sealed class GroupMetrics : IGroupObserver
         _lag = new ExpiringGaugeSeries(factory.CreateGauge("raftlog_group_lag",
             "Consumer lag: the partition's end offset minus the committed offset. Exported by the group's coordinator.", "group", "topic", "partition"));
         _lagMax = new ExpiringGaugeSeries(factory.CreateGauge("raftlog_group_lag_max", "The largest lag of the group's partitions.", "group"));
-        _left = factory.CreateGauge("raftlog_groups_without_series", "Groups whose series were dropped at the cardinality limit.");
+        _dropped = factory.CreateGauge("raftlog_groups_without_series", "Groups whose series were dropped at the cardinality limit.");
         registry.AddBeforeCollectCallback(CollectAsync);
     }
 
@@ -65,7 +65,7 @@ public sealed class GroupMetrics : IGroupObserver
         groupId = UserText.Escape(groupId);
         lock (_rebalanced)
         {
-            if (!_rebalanced.Contains(groupId) && (_rebalanced.Count >= GroupsShownMax || !_rebalanced.Add(groupId))) groupId = Others;
+            if (!_rebalanced.Contains(groupId) && (_rebalanced.Count >= GroupSeriesMax || !_rebalanced.Add(groupId))) groupId = Others;
         }
 
         _rebalances.WithLabels(groupId, NameOf(reason)).Inc();
@@ -101,12 +101,12 @@ public sealed class GroupMetrics : IGroupObserver
         if (Volatile.Read(ref _source) is not { } source || Interlocked.Exchange(ref _isCollecting, 1) != 0) return;
         try
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            patience.CancelAfter(ScrapeTimeout);
-            List<GroupSample> groups = [.. (await source.GroupsAsync(patience.Token)).Select(static group => group with { GroupId = UserText.Escape(group.GroupId) })];
-            var ends = await EndsAsync(source, groups, patience.Token);
-            var shown = groups.OrderByDescending(group => DigitsOfLag(group, ends)).ThenBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupsShownMax);
-            Show(groups, [.. shown], ends);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeout.CancelAfter(ScrapeTimeout);
+            List<GroupSample> groups = [.. (await source.GroupsAsync(timeout.Token)).Select(static group => group with { GroupId = UserText.Escape(group.GroupId) })];
+            var ends = await EndsAsync(source, groups, timeout.Token);
+            var published = groups.OrderByDescending(group => DigitsOfLag(group, ends)).ThenBy(static group => group.GroupId, StringComparer.Ordinal).Take(GroupSeriesMax);
+            Publish(groups, [.. published], ends);
         }
         catch (OperationCanceledException)
         {
@@ -124,9 +124,9 @@ public sealed class GroupMetrics : IGroupObserver
     {
         var partitions = groups.SelectMany(static group => group.Offsets).Select(static offset => new TopicPartition(offset.Topic, offset.Partition)).ToHashSet();
         if (partitions.Count == 0) return new Dictionary<TopicPartition, long>();
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        patience.CancelAfter(LeaderTimeout);
-        return await source.EndsAsync(partitions, patience.Token);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeout.CancelAfter(LeaderTimeout);
+        return await source.EndsAsync(partitions, timeout.Token);
     }
 
     /// <summary>Ranks lag by order of magnitude, so that the set of exported groups stays stable between scrapes.</summary>
@@ -137,21 +137,21 @@ public sealed class GroupMetrics : IGroupObserver
     private static long? LagOf(OffsetSample offset, IReadOnlyDictionary<TopicPartition, long> ends) =>
         offset.Position >= 0 && ends.TryGetValue(new TopicPartition(offset.Topic, offset.Partition), out var end) ? Math.Max(0, end - offset.Position) : null;
 
-    private void Show(List<GroupSample> groups, List<GroupSample> shown, IReadOnlyDictionary<TopicPartition, long> ends)
+    private void Publish(List<GroupSample> groups, List<GroupSample> published, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         foreach (var state in StateNames) _groups.WithLabels(state).Set(groups.Count(group => group.StateName == state));
         _members.Begin();
         _lag.Begin();
         _lagMax.Begin();
-        foreach (var group in shown) Show(group, ends);
+        foreach (var group in published) Publish(group, ends);
         _members.End();
         _lag.End();
         _lagMax.End();
-        _left.Set(Math.Max(0, groups.Count - GroupsShownMax));
-        _kafkaNames?.Show(shown, ends);
+        _dropped.Set(Math.Max(0, groups.Count - GroupSeriesMax));
+        _kafkaNames?.Publish(published, ends);
     }
 
-    private void Show(GroupSample group, IReadOnlyDictionary<TopicPartition, long> ends)
+    private void Publish(GroupSample group, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         _members.Set(group.Members, group.GroupId);
         long? lagMax = null;
@@ -159,7 +159,7 @@ public sealed class GroupMetrics : IGroupObserver
         {
             if (LagOf(offset, ends) is not { } lag) continue;
             lagMax = Math.Max(lagMax ?? 0, lag);
-            if (_perPartition && _lag.Count < LagsShownMax)
+            if (_perPartition && _lag.Count < LagSeriesMax)
                 _lag.Set(lag, group.GroupId, offset.Topic, offset.Partition.ToString(CultureInfo.InvariantCulture));
         }
 

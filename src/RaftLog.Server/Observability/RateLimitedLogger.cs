@@ -23,8 +23,8 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, TrackedLogLine> _lines = [];
     private ITimer? _timer;
-    private long _held;
-    private bool _isOver;
+    private long _suppressedCount;
+    private bool _isDisposed;
 
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName, inner.CreateLogger(categoryName));
@@ -33,7 +33,7 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
     /// <summary>Flushes suppressed lines early, since the process may exit before they are due. Later repeats are still suppressed.</summary>
-    internal void WriteHeld() => WriteThose(static (_, _) => true);
+    internal void FlushSuppressed() => FlushWhere(static (_, _) => true);
 
     /// <summary>Flushes suppressed lines and disables further suppression.</summary>
     public void Dispose()
@@ -41,77 +41,77 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         List<TrackedLogLine> rest;
         lock (_lock)
         {
-            _isOver = true;
+            _isDisposed = true;
             _timer?.Dispose();
-            rest = TakeHeld(static _ => true);
+            rest = TakeSuppressed(static _ => true);
         }
 
         Write(rest);
     }
 
     /// <summary>Returns true if <paramref name="line"/> should be written now; otherwise records it as suppressed.</summary>
-    private bool IsNews(string key, SuppressedLogEntry line)
+    private bool ShouldWrite(string key, SuppressedLogEntry line)
     {
-        TrackedLogLine? forgotten = null;
+        TrackedLogLine? evicted = null;
         lock (_lock)
         {
-            if (_isOver) return true;
+            if (_isDisposed) return true;
             var now = time.GetTimestamp();
-            if (_lines.TryGetValue(key, out var known) && (known.Times > 0 || time.GetElapsedTime(known.Since, now) < Interval))
+            if (_lines.TryGetValue(key, out var known) && (known.Repeats > 0 || time.GetElapsedTime(known.Since, now) < Interval))
             {
-                known.Hold(line, ++_held);
-                if (known.Times == 1) Arm();
+                known.Suppress(line, ++_suppressedCount);
+                if (known.Repeats == 1) ScheduleFlush();
                 return false;
             }
 
-            if (known is null && _lines.Count >= LinesMax) forgotten = ForgetOne(now);
+            if (known is null && _lines.Count >= LinesMax) evicted = EvictOne(now);
             _lines[key] = new TrackedLogLine(key, now);
         }
 
-        if (forgotten is not null) Write([forgotten]);
+        if (evicted is not null) Write([evicted]);
         return true;
     }
 
     /// <summary>Evicts entries to make room. Returns an evicted entry whose suppressed repeats must be written, if any.</summary>
-    private TrackedLogLine? ForgetOne(long now)
+    private TrackedLogLine? EvictOne(long now)
     {
-        foreach (var old in _lines.Values.Where(l => l.Times == 0 && time.GetElapsedTime(l.Since, now) >= Interval).ToList()) _lines.Remove(old.Key);
+        foreach (var old in _lines.Values.Where(l => l.Repeats == 0 && time.GetElapsedTime(l.Since, now) >= Interval).ToList()) _lines.Remove(old.Key);
         if (_lines.Count < LinesMax) return null;
         var first = _lines.Values.MinBy(static l => l.Since)!; // the table is full, so not empty
         _lines.Remove(first.Key);
-        return first.Times > 0 ? first : null;
+        return first.Repeats > 0 ? first : null;
     }
 
     /// <summary>Sets the timer for the earliest suppressed line. The timer runs only while lines are suppressed.</summary>
-    private void Arm()
+    private void ScheduleFlush()
     {
-        var since = _lines.Values.Where(static l => l.Times > 0).Min(static l => l.Since);
+        var since = _lines.Values.Where(static l => l.Repeats > 0).Min(static l => l.Since);
         var due = Interval - time.GetElapsedTime(since);
         if (due < TimeSpan.Zero) due = TimeSpan.Zero;
         if (_timer is null) _timer = time.CreateTimer(static state => ((RateLimitedLogger)state!).WriteDue(), this, due, Timeout.InfiniteTimeSpan);
         else _timer.Change(due, Timeout.InfiniteTimeSpan);
     }
 
-    private void WriteDue() => WriteThose((line, now) => time.GetElapsedTime(line.Since, now) >= Interval);
+    private void WriteDue() => FlushWhere((line, now) => time.GetElapsedTime(line.Since, now) >= Interval);
 
-    private void WriteThose(Func<TrackedLogLine, long, bool> areDue)
+    private void FlushWhere(Func<TrackedLogLine, long, bool> areDue)
     {
         List<TrackedLogLine> due;
         lock (_lock)
         {
-            if (_isOver) return;
+            if (_isDisposed) return;
             var now = time.GetTimestamp();
-            due = TakeHeld(line => areDue(line, now));
+            due = TakeSuppressed(line => areDue(line, now));
             foreach (var line in due) _lines[line.Key] = new TrackedLogLine(line.Key, now);
-            if (_lines.Values.Any(static l => l.Times > 0)) Arm();
+            if (_lines.Values.Any(static l => l.Repeats > 0)) ScheduleFlush();
         }
 
         Write(due);
     }
 
-    private List<TrackedLogLine> TakeHeld(Func<TrackedLogLine, bool> isTaken)
+    private List<TrackedLogLine> TakeSuppressed(Func<TrackedLogLine, bool> isTaken)
     {
-        var taken = _lines.Values.Where(l => l.Times > 0 && isTaken(l)).ToList();
+        var taken = _lines.Values.Where(l => l.Repeats > 0 && isTaken(l)).ToList();
         foreach (var line in taken) _lines.Remove(line.Key);
         return taken;
     }
@@ -123,7 +123,7 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         {
             try
             {
-                line.Held!.WriteAgain(line.Times, time.GetElapsedTime(line.Since));
+                line.Suppressed!.WriteSummary(line.Repeats, time.GetElapsedTime(line.Since));
             }
             catch (Exception)
             {
@@ -143,11 +143,11 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         /// <summary>The sequence number of the latest repeat among all suppressed lines.</summary>
         internal long Last { get; private set; }
 
-        internal int Times { get; private set; }
+        internal int Repeats { get; private set; }
 
-        internal SuppressedLogEntry? Held { get; private set; }
+        internal SuppressedLogEntry? Suppressed { get; private set; }
 
-        internal void Hold(SuppressedLogEntry line, long place) => (Held, Last, Times) = (line, place, Times + 1);
+        internal void Suppress(SuppressedLogEntry line, long sequence) => (Suppressed, Last, Repeats) = (line, sequence, Repeats + 1);
     }
 
     private sealed class Logger(RateLimitedLogger lines, string category, ILogger inner) : ILogger
@@ -161,7 +161,7 @@ internal sealed class RateLimitedLogger(ILoggerFactory inner, TimeProvider time)
         {
             if (!inner.IsEnabled(logLevel)) return;
             var passes = logLevel < LogLevel.Information
-                || lines.IsNews(RepeatKey.Of(category, eventId, state, exception, formatter), new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception));
+                || lines.ShouldWrite(RepeatKey.Of(category, eventId, state, exception, formatter), new SuppressedLogEntry(inner, logLevel, eventId, formatter(state, exception), state, exception));
             if (!passes) return;
             try
             {

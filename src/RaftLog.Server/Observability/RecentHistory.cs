@@ -14,7 +14,7 @@ internal sealed class RecentHistory(TimeProvider time)
     internal const int PerKindMax = 200;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(BrokerEventKind Kind, bool IsAside), Queue<BrokerEvent>> _rings = [];
+    private readonly Dictionary<(BrokerEventKind Kind, bool IsAside), Queue<BrokerEvent>> _queues = [];
     private long _count;
 
     /// <summary>The broker's start time, in Unix milliseconds.</summary>
@@ -31,16 +31,16 @@ internal sealed class RecentHistory(TimeProvider time)
     {
         lock (_lock)
         {
-            var key = (brokerEvent.Kind, brokerEvent.IsAside);
-            if (!_rings.TryGetValue(key, out var ring)) _rings.Add(key, ring = new());
-            if (ring.Count == PerKindMax) ring.Dequeue();
-            ring.Enqueue(brokerEvent with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
+            var key = (brokerEvent.Kind, brokerEvent.IsRoutine);
+            if (!_queues.TryGetValue(key, out var queue)) _queues.Add(key, queue = new());
+            if (queue.Count == PerKindMax) queue.Dequeue();
+            queue.Enqueue(brokerEvent with { Number = ++_count, TimeMs = time.GetUtcNow().ToUnixTimeMilliseconds() });
         }
     }
 
     /// <summary>Returns all stored events, in no particular order.</summary>
     internal List<BrokerEvent> List()
     {
-        lock (_lock) return [.. _rings.Values.SelectMany(static ring => ring)];
+        lock (_lock) return [.. _queues.Values.SelectMany(static queue => queue)];
     }
 }

@@ -12,25 +12,25 @@ namespace RaftLog.Server.Observability;
 /// </summary>
 internal static class RepeatKey
 {
-    private const char Between = '\u001f';
+    private const char Separator = '\u001f';
 
     internal static string Of<TState>(string category, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
-        var key = new StringBuilder(category).Append(Between).Append(eventId.Id);
+        var key = new StringBuilder(category).Append(Separator).Append(eventId.Id);
         if (state is IReadOnlyList<KeyValuePair<string, object?>> values)
         {
-            for (var i = 0; i < values.Count; i++) key.Append(Between).Append(CultureInfo.InvariantCulture, $"{NameIn(values[i].Key, values[i].Value)}");
+            for (var i = 0; i < values.Count; i++) key.Append(Separator).Append(CultureInfo.InvariantCulture, $"{KeyPartOf(values[i].Key, values[i].Value)}");
         }
         else
         {
-            key.Append(Between).Append(formatter(state, exception));
+            key.Append(Separator).Append(formatter(state, exception));
         }
 
-        if (exception is not null) key.Append(Between).Append(exception.GetType().Name).Append(Between).Append(exception.Message);
+        if (exception is not null) key.Append(Separator).Append(exception.GetType().Name).Append(Separator).Append(exception.Message);
         return key.ToString();
     }
 
-    private static object? NameIn(string name, object? value) => value switch
+    private static object? KeyPartOf(string name, object? value) => value switch
     {
         IRepeatKeySource own => own.RepeatName,
         IPEndPoint remote => remote.Address,

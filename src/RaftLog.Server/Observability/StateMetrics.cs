@@ -18,14 +18,14 @@ public sealed class StateMetrics
     private readonly Gauge _underMinIsr;
     private readonly Gauge _failed;
     private readonly Gauge _refilling;
-    private readonly Gauge _damaged;
+    private readonly Gauge _corrupt;
     private readonly Gauge _diskFull;
     private readonly Gauge _diskFree;
     private readonly Gauge _diskTotal;
     private readonly Gauge _segments;
     private readonly ClusterGauges _cluster;
     private readonly Gauge.Child[] _roles;
-    private readonly HashSet<string> _topicsShown = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _publishedTopics = new(StringComparer.Ordinal);
     private readonly Lock _guard = new();
     private IBrokerMetricsSource? _source;
 
@@ -44,7 +44,7 @@ public sealed class StateMetrics
             "Replicas on this broker that are offline after a disk or log failure, or whose files cannot be opened. /readyz?verbose and the log name them. Should be 0.");
         _refilling = factory.CreateGauge("raftlog_partitions_refilling",
             "Recovering replicas on this broker: they may have lost records, and wait for their leader to resend them. Should be 0.");
-        _damaged = factory.CreateGauge("raftlog_partitions_damaged",
+        _corrupt = factory.CreateGauge("raftlog_partitions_damaged",
             "Replicas on this broker that are in use but have corrupt records. The log names them. Should be 0.");
         _diskFull = factory.CreateGauge("raftlog_disk_full", "1 while produce requests are rejected because the data directory's filesystem is full or below its free-space minimum. Should be 0.", "path");
         _diskFree = factory.CreateGauge("raftlog_disk_free_bytes", "Bytes that can still be written to the filesystem of the data directory.", "path");
@@ -73,7 +73,7 @@ public sealed class StateMetrics
             var partitions = _source.Partitions().ToList();
             CollectPartitions(partitions, cluster.MetadataRole);
             _cluster.Set(cluster);
-            _kafkaNames?.Show(cluster, partitions);
+            _kafkaNames?.Publish(cluster, partitions);
             foreach (var disk in _source.Disks())
             {
                 _diskFull.WithLabels(disk.Path).Set(disk.IsFull ? 1 : 0);
@@ -86,7 +86,7 @@ public sealed class StateMetrics
     private void CollectPartitions(List<PartitionSample> partitions, ReplicaRole metadataRole)
     {
         Span<int> roles = stackalloc int[RoleNames.Length];
-        int leaderless = 0, underReplicated = 0, underMinIsr = 0, refilling = 0, damaged = 0;
+        int leaderless = 0, underReplicated = 0, underMinIsr = 0, refilling = 0, corrupt = 0;
         long segments = 0;
         var topicSizes = new Dictionary<string, long>(StringComparer.Ordinal);
 
@@ -98,7 +98,7 @@ public sealed class StateMetrics
             segments += partition.Segments;
             if (partition.LeaderId < 0) leaderless++;
             if (partition.IsRefilling) refilling++;
-            if (partition.IsDamaged) damaged++;
+            if (partition.IsDamaged) corrupt++;
             if (isLeader && partition.InSyncReplicas < partition.Replicas) underReplicated++;
             if (isLeader && partition.InSyncReplicas < partition.InSyncReplicasMin) underMinIsr++;
             topicSizes[partition.Topic] = topicSizes.GetValueOrDefault(partition.Topic) + partition.SizeBytes;
@@ -116,7 +116,7 @@ public sealed class StateMetrics
         for (var i = 0; i < roles.Length; i++) _roles[i].Set(roles[i]);
         _leaderless.Set(leaderless);
         _refilling.Set(refilling);
-        _damaged.Set(damaged);
+        _corrupt.Set(corrupt);
         _underReplicated.Set(underReplicated);
         _underMinIsr.Set(underMinIsr);
         _segments.Set(segments);
@@ -124,11 +124,11 @@ public sealed class StateMetrics
 
     private void SetTopicSizes(Dictionary<string, long> topicSizes)
     {
-        foreach (var gone in _topicsShown.Where(topic => !topicSizes.ContainsKey(topic))) _topicSize.RemoveLabelled(gone);
-        _topicsShown.Clear();
+        foreach (var gone in _publishedTopics.Where(topic => !topicSizes.ContainsKey(topic))) _topicSize.RemoveLabelled(gone);
+        _publishedTopics.Clear();
         foreach (var (topic, bytes) in topicSizes)
         {
-            _topicsShown.Add(topic);
+            _publishedTopics.Add(topic);
             _topicSize.WithLabels(topic).Set(bytes);
         }
     }

@@ -10,17 +10,17 @@ namespace RaftLog.Server.Observability;
 internal sealed class SuppressedLogEntry(ILogger logger, LogLevel level, EventId eventId, string text, object? state, Exception? exception)
 {
     private readonly KeyValuePair<string, object?>[] _values =
-        [.. (state as IEnumerable<KeyValuePair<string, object?>> ?? []).Select(static v => new KeyValuePair<string, object?>(v.Key, Kept(v.Value)))];
+        [.. (state as IEnumerable<KeyValuePair<string, object?>> ?? []).Select(static v => new KeyValuePair<string, object?>(v.Key, Snapshot(v.Value)))];
 
     /// <summary>Writes the line with its repeat count.</summary>
-    internal void WriteAgain(int times, TimeSpan within)
+    internal void WriteSummary(int times, TimeSpan within)
     {
         var span = Units.FormatMilliseconds(Math.Max(1, (long)Math.Round(within.TotalSeconds)) * 1000);
         var repeated = new Repeated($"{text} ({times} more {(times == 1 ? "time" : "times")} within {span})", [.. _values, new("Repeated", times)]);
-        logger.Log(level, eventId, repeated, exception, static (said, _) => said.ToString());
+        logger.Log(level, eventId, repeated, exception, static (entry, _) => entry.ToString());
     }
 
-    private static object? Kept(object? value) => value switch
+    private static object? Snapshot(object? value) => value switch
     {
         null or bool or IFormattable => value,
         _ => value.ToString(),

@@ -16,7 +16,7 @@ public sealed class TopicMetrics
     /// name.
     /// </summary>
     private readonly Lock _series = new();
-    private TrafficSample _ofTopicsGone;
+    private TrafficSample _removedTopicsTotal;
 
     internal TopicMetrics(MetricFactory factory)
     {
@@ -41,7 +41,7 @@ public sealed class TopicMetrics
         lock (_series)
         {
             var byTopic = _topics.ToDictionary(static topic => topic.Key, static topic => topic.Value.Sample, StringComparer.Ordinal);
-            return (byTopic, byTopic.Values.Aggregate(_ofTopicsGone, static (sum, topic) => sum.Plus(topic)));
+            return (byTopic, byTopic.Values.Aggregate(_removedTopicsTotal, static (sum, topic) => sum.Plus(topic)));
         }
     }
 
@@ -57,7 +57,7 @@ public sealed class TopicMetrics
             if (topics.ContainsKey(topic)) continue;
             lock (_series)
             {
-                if (_topics.TryRemove(topic, out var gone)) _ofTopicsGone = _ofTopicsGone.Plus(gone.Sample);
+                if (_topics.TryRemove(topic, out var gone)) _removedTopicsTotal = _removedTopicsTotal.Plus(gone.Sample);
                 _received.RemoveLabelled(topic);
                 _sent.RemoveLabelled(topic);
                 _recordsIn.RemoveLabelled(topic);

@@ -22,7 +22,7 @@ internal static class BatchAdmission
     /// <param name="verifier">Verifies transactional batches with their coordinator; null to reject them.</param>
     /// <param name="nowMs">The broker's clock.</param>
     /// <param name="decompressedBytesMax">The maximum size of the decompressed records.</param>
-    /// <param name="recordErrorsRoom">The number of additional record errors that the response can include.</param>
+    /// <param name="recordErrorsLeft">The number of additional record errors that the response can include.</param>
     /// <param name="batch">The batch to append, whose payload carries one reference; default when rejected.</param>
     /// <param name="summary">The validator's summary of the batch.</param>
     internal static BatchRejection? Admit(
@@ -33,7 +33,7 @@ internal static class BatchAdmission
         ITransactionVerifier? verifier,
         long nowMs,
         int decompressedBytesMax,
-        int recordErrorsRoom,
+        int recordErrorsLeft,
         out ProducedBatch batch,
         out BatchSummary summary)
     {
@@ -41,12 +41,12 @@ internal static class BatchAdmission
         var records = received.Bytes;
         var rules = RulesOf(settings, version, allowTransactional: verifier is not null, nowMs, decompressedBytesMax);
         var result = BatchValidator.Validate(records, rules, out summary);
-        if (result != BatchValidationResult.Valid) return BatchRejection.Of(result, records, rules, partition, recordErrorsRoom);
+        if (result != BatchValidationResult.Valid) return BatchRejection.Of(result, records, rules, partition, recordErrorsLeft);
         if (records.Length > settings.SegmentBytes)
             return new BatchRejection(ErrorCode.RecordListTooLarge, $"The record batch has {records.Length} bytes, which exceeds the topic's segment size of {settings.SegmentBytes} (segment.bytes).");
 
-        var refusal = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
-        if (refusal is not null) return refusal;
+        var rejection = KeepOrRecompress(received, settings, summary, rules, partition, out var payload);
+        if (rejection is not null) return rejection;
         if (summary.MaxTimestampNeedsRepair) RecordBatch.RepairMaxTimestamp(payload!.Span, summary.MaxTimestamp); // not null unless rejected
         batch = new ProducedBatch
         {
@@ -57,7 +57,7 @@ internal static class BatchAdmission
             BaseSequence = summary.BaseSequence,
             IsTransactional = summary.IsTransactional,
             Verifier = summary.IsTransactional ? verifier : null,
-            TakesAppendTime = settings.TimestampType == TopicTimestampType.LogAppendTime,
+            UsesLogAppendTime = settings.TimestampType == TopicTimestampType.LogAppendTime,
         };
         return null;
     }
@@ -85,12 +85,12 @@ internal static class BatchAdmission
     {
         if (CodecOf(settings.Compression) is not { } codec || codec == summary.Codec)
         {
-            payload = received.Keep();
+            payload = received.ToPayload();
             return null;
         }
 
         var fault = RecordBatch.Recompress(received.Bytes, codec, LevelOf(settings), rules.DecompressedBytesMax, received.Payloads, out payload);
-        if (fault != RecordFault.None) return BatchRejection.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, room: 0);
+        if (fault != RecordFault.None) return BatchRejection.Of(BatchValidationResult.CompressionInvalid, received.Bytes, rules, partition, recordErrorsLeft: 0);
         if (payload!.Length <= settings.MaxMessageBytes) return null; // not null without a fault
 
         // max.message.bytes applies to the recompressed batch.

@@ -22,35 +22,35 @@ internal sealed record BatchRejection(ErrorCode Error, string Message)
     /// <param name="records">The validated batch.</param>
     /// <param name="rules">The validation rules.</param>
     /// <param name="partition">The target partition.</param>
-    /// <param name="room">The number of additional record errors that the response can include.</param>
+    /// <param name="recordErrorsLeft">The number of additional record errors that the response can include.</param>
     internal static BatchRejection Of(
-        BatchValidationResult result, ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int room) => result switch
+        BatchValidationResult result, ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int recordErrorsLeft) => result switch
         {
             BatchValidationResult.OffsetDeltaNotSequential or
             BatchValidationResult.KeyMissing or
-            BatchValidationResult.TimestampOutOfRange => OfRecords(records, rules, partition, room),
+            BatchValidationResult.TimestampOutOfRange => OfRecords(records, rules, partition, recordErrorsLeft),
             _ => new BatchRejection(ErrorOf(result), BatchExplanation.Of(result, records, rules)),
         };
 
     /// <summary>
     /// Lists as many invalid records as fit, and at least those quoted in the message. Uses Kafka's codes and wording, which clients display.
     /// </summary>
-    private static BatchRejection OfRecords(ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int room)
+    private static BatchRejection OfRecords(ReadOnlySpan<byte> records, in BatchValidationRules rules, TopicPartition partition, int recordErrorsLeft)
     {
         var errors = new List<RecordError>();
         var error = ErrorCode.InvalidRecord;
         var keyMissing = $"Compacted topic cannot accept message without key in topic partition {partition}";
-        var refusals = BatchValidator.ListRefusals(records, rules, RecordErrorsMax, out var count);
-        foreach (var refusal in refusals)
+        var rejections = BatchValidator.ListRejections(records, rules, RecordErrorsMax, out var count);
+        foreach (var rejection in rejections)
         {
-            if (refusal.Reason == BatchValidationResult.TimestampOutOfRange) error = ErrorCode.InvalidTimestamp;
-            if (errors.Count >= Math.Max(room, ErrorsInMessage)) continue;
-            errors.Add(new RecordError(refusal.Index, refusal.Reason switch
+            if (rejection.Reason == BatchValidationResult.TimestampOutOfRange) error = ErrorCode.InvalidTimestamp;
+            if (errors.Count >= Math.Max(recordErrorsLeft, ErrorsInMessage)) continue;
+            errors.Add(new RecordError(rejection.Index, rejection.Reason switch
             {
                 BatchValidationResult.KeyMissing => keyMissing,
-                BatchValidationResult.TimestampOutOfRange => $"Timestamp {refusal.Value} of message with offset {refusal.Index} is out of range. "
+                BatchValidationResult.TimestampOutOfRange => $"Timestamp {rejection.Value} of message with offset {rejection.Index} is out of range. "
                     + $"The timestamp should be within [{rules.EarliestMs}, {rules.LatestMs}]",
-                _ => $"The offset delta of record {refusal.Index} must be {refusal.Index}, but is {refusal.Value}, in topic partition {partition}",
+                _ => $"The offset delta of record {rejection.Index} must be {rejection.Index}, but is {rejection.Value}, in topic partition {partition}",
             }));
         }
 

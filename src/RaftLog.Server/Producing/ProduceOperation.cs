@@ -23,7 +23,7 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     private readonly Lock _lock = new();
     private readonly RequestContext _context;
     private readonly AckLevel _acks;
-    private readonly ProduceResponseBuilder _answers;
+    private readonly ProduceResponseBuilder _builder;
     private readonly ProduceDependencies _dependencies;
     private readonly Batch[] _batches;
     private long _decompressionLeft = DecompressedBytesMin;
@@ -32,18 +32,18 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
 
     /// <param name="context">The request.</param>
     /// <param name="acks">The required acknowledgement level.</param>
-    /// <param name="answers">Collects the outcomes, in one slot per partition.</param>
+    /// <param name="builder">Collects the outcomes, in one slot per partition.</param>
     /// <param name="dependencies">Provides the deadline wheel and the metrics.</param>
-    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder answers, ProduceDependencies dependencies)
+    internal ProduceOperation(RequestContext context, AckLevel acks, ProduceResponseBuilder builder, ProduceDependencies dependencies)
     {
         _context = context;
         _acks = acks;
-        _answers = answers;
+        _builder = builder;
         _dependencies = dependencies;
-        _batches = new Batch[answers.Slots];
+        _batches = new Batch[builder.Slots];
 
         // The extra count prevents a response while the handler is still posting batches.
-        _remaining = answers.Slots + 1;
+        _remaining = builder.Slots + 1;
     }
 
     /// <summary>The maximum decompressed size of the next batch. Handler thread only.</summary>
@@ -56,12 +56,12 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     internal void Admitted(int slot, string topic, int bytes, int records) => _batches[slot] = new Batch(topic, bytes, records);
 
     /// <summary>Completes a slot whose batch was rejected before being posted.</summary>
-    internal void Refused(int slot, BatchRejection refusal)
+    internal void Rejected(int slot, BatchRejection rejection)
     {
         lock (_lock)
         {
             if (!TryTake(slot)) return;
-            _answers.Refused(slot, refusal);
+            _builder.Rejected(slot, rejection);
         }
 
         Release();
@@ -75,13 +75,13 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
             // Count the batch even if the request has already timed out.
             ref readonly var batch = ref _batches[slot];
             _dependencies.Metrics.Received(batch.Topic, batch.Bytes, batch.Records);
-            if (_dependencies.Taps.AreOpen && _answers.GroupOf(slot) is { } group) _dependencies.Taps.Produced(group, batch.Bytes, outcome.Times);
+            if (_dependencies.Taps.AreOpen && _builder.GroupOf(slot) is { } group) _dependencies.Taps.Produced(group, batch.Bytes, outcome.Times);
         }
 
         lock (_lock)
         {
             if (!TryTake(slot)) return;
-            _answers.Produced(slot, outcome);
+            _builder.Produced(slot, outcome);
         }
 
         Release();
@@ -97,11 +97,11 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
     public void Paused(int slot, bool isPaused) => _context.PauseReading(isPaused);
 
     /// <summary>Called after all batches are posted. Responds if all outcomes have arrived, otherwise starts the timeout.</summary>
-    /// <param name="patience">The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).</param>
-    internal void Posted(TimeSpan patience)
+    /// <param name="timeout">The commit timeout, used for acks=all. With acks=0, a timeout closes the connection (KP-8).</param>
+    internal void Posted(TimeSpan timeout)
     {
         if (Release()) return;
-        _dependencies.Deadlines.Add(this, _acks == AckLevel.Quorum ? patience : AppendTimeout);
+        _dependencies.Deadlines.Add(this, _acks == AckLevel.Quorum ? timeout : AppendTimeout);
 
         // The last outcome may have arrived before the deadline was added, and so not cancelled it.
         if (IsFinished) _dependencies.Deadlines.Cancel(this);
@@ -114,14 +114,14 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         {
             for (var slot = 0; slot < _batches.Length; slot++)
             {
-                if (TryTake(slot)) _answers.TimedOut(slot);
+                if (TryTake(slot)) _builder.TimedOut(slot);
             }
 
             if (_isFinished) return;
             _isFinished = true;
         }
 
-        Answer();
+        Respond();
     }
 
     private bool IsFinished
@@ -148,16 +148,16 @@ internal sealed class ProduceOperation : Deadline, IProduceObserver
         }
 
         _dependencies.Deadlines.Cancel(this);
-        Answer();
+        Respond();
         return true;
     }
 
-    private void Answer()
+    private void Respond()
     {
-        _context.Note(_answers.FirstError);
-        if (_dependencies.Taps.AreOpen) _answers.TapRefusals(_dependencies.Taps);
-        if (_acks != AckLevel.None) _answers.GiveTo(_context);
-        else if (_answers.FirstError == ErrorCode.None) _context.RespondNothing();
+        _context.RecordError(_builder.FirstError);
+        if (_dependencies.Taps.AreOpen) _builder.ReportRejections(_dependencies.Taps);
+        if (_acks != AckLevel.None) _builder.Respond(_context);
+        else if (_builder.FirstError == ErrorCode.None) _context.CompleteWithoutResponse();
 
         // With acks=0, closing the connection is the only way to signal a failure (KP-8).
         else _context.CloseConnection();

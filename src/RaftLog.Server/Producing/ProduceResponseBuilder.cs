@@ -17,7 +17,7 @@ internal sealed class ProduceResponseBuilder
 
     private readonly List<ProduceResponse.PartitionProduceResponse> _slots = [];
     private readonly List<RaftGroupId?> _groups = [];
-    private List<int>? _misdirected;
+    private List<int>? _needLeaderHint;
     private readonly Leadership _leadership;
     private readonly IPartitionLookup _partitions;
     private readonly NodeId _self;
@@ -36,16 +36,16 @@ internal sealed class ProduceResponseBuilder
         _self = self;
         foreach (var topic in request.TopicData)
         {
-            var answer = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
+            var response = new ProduceResponse.TopicProduceResponse { Name = topic.Name, TopicId = topic.TopicId };
             foreach (var partition in topic.PartitionData)
             {
                 var row = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
-                answer.PartitionResponses.Add(row);
+                response.PartitionResponses.Add(row);
                 _slots.Add(row);
                 _groups.Add(null);
             }
 
-            Response.Responses.Add(answer);
+            Response.Responses.Add(response);
         }
     }
 
@@ -57,13 +57,13 @@ internal sealed class ProduceResponseBuilder
     /// <summary>
     /// The number of additional record errors that fit. Only the handler's thread rejects batches, so it may read this without the lock.
     /// </summary>
-    internal int RecordErrorsRoom => BatchRejection.RecordErrorsMax - _recordErrors;
+    internal int RecordErrorsLeft => BatchRejection.RecordErrorsMax - _recordErrors;
 
     /// <summary>The first error in the response.</summary>
     internal ErrorCode FirstError { get; private set; }
 
     /// <summary>Records a slot's partition, for leader hints and traffic taps.</summary>
-    internal void Locate(int slot, RaftGroupId group) => _groups[slot] = group;
+    internal void SetGroup(int slot, RaftGroupId group) => _groups[slot] = group;
 
     /// <summary>The partition of a slot; null if it does not exist.</summary>
     internal RaftGroupId? GroupOf(int slot) => _groups[slot];
@@ -82,18 +82,18 @@ internal sealed class ProduceResponseBuilder
 
         // If the batch is not part of its transaction, the producer can abort the transaction and continue (KP-53).
         Fail(row, _isTransactional && outcome.Status == ProduceStatus.InvalidTransactionState ? ErrorCode.TransactionAbortable : ProduceErrors.Of(outcome.Status));
-        row.ErrorMessage = Explain(slot, outcome.Status);
-        if (outcome.Status == ProduceStatus.NotLeader) (_misdirected ??= []).Add(slot);
+        row.ErrorMessage = ErrorMessageOf(slot, outcome.Status);
+        if (outcome.Status == ProduceStatus.NotLeader) (_needLeaderHint ??= []).Add(slot);
     }
 
     /// <summary>Records that a batch was rejected before it reached its partition.</summary>
-    internal void Refused(int slot, BatchRejection refusal)
+    internal void Rejected(int slot, BatchRejection rejection)
     {
         var row = _slots[slot];
-        Fail(row, refusal.Error);
-        row.ErrorMessage = refusal.Message;
-        if (refusal.Error == ErrorCode.NotLeaderOrFollower) (_misdirected ??= []).Add(slot);
-        foreach (var (index, message) in refusal.RecordErrors)
+        Fail(row, rejection.Error);
+        row.ErrorMessage = rejection.Message;
+        if (rejection.Error == ErrorCode.NotLeaderOrFollower) (_needLeaderHint ??= []).Add(slot);
+        foreach (var (index, message) in rejection.RecordErrors)
         {
             if (_recordErrors == BatchRejection.RecordErrorsMax) return;
             _recordErrors++;
@@ -102,18 +102,18 @@ internal sealed class ProduceResponseBuilder
     }
 
     /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
-    internal void GiveTo(RequestContext context)
+    internal void Respond(RequestContext context)
     {
-        if (_misdirected is null || _version < LeaderHintsFromVersion) context.Respond(Response);
-        else context.RespondInTurn(ResponseWithHints);
+        if (_needLeaderHint is null || _version < LeaderHintsFromVersion) context.Respond(Response);
+        else context.RespondDeferred(ResponseWithHints);
     }
 
     /// <summary>Reports the failed batches to the traffic taps.</summary>
-    internal void TapRefusals(TrafficTaps taps)
+    internal void ReportRejections(TrafficTaps taps)
     {
         for (var slot = 0; slot < _slots.Count; slot++)
         {
-            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) taps.Refused(group, row.ErrorCode, row.ErrorMessage);
+            if (_slots[slot] is { ErrorCode: not ErrorCode.None } row && _groups[slot] is { } group) taps.Rejected(group, row.ErrorCode, row.ErrorMessage);
         }
     }
 
@@ -128,16 +128,16 @@ internal sealed class ProduceResponseBuilder
 
     private ProduceResponse ResponseWithHints()
     {
-        foreach (var slot in _misdirected!) HintAtLeader(slot); // called only when the list exists
+        foreach (var slot in _needLeaderHint!) AddLeaderHint(slot); // called only when the list exists
         return Response;
     }
 
     /// <summary>
     /// Adds a leader hint, saving the producer a Metadata request (KIP-951). Producers accept the hint only if its epoch is newer than theirs.
     /// </summary>
-    private void HintAtLeader(int slot)
+    private void AddLeaderHint(int slot)
     {
-        if (_groups[slot] is not { } group || _leadership.HintAt(group, _listener) is not { } hint) return;
+        if (_groups[slot] is not { } group || _leadership.FindHint(group, _listener) is not { } hint) return;
         var leader = hint.Known.Leader.Value;
         _slots[slot].CurrentLeader.LeaderId = leader;
         _slots[slot].CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
@@ -152,7 +152,7 @@ internal sealed class ProduceResponseBuilder
     }
 
     /// <summary>Returns an explanatory message if the error code alone is not actionable.</summary>
-    private string? Explain(int slot, ProduceStatus status) => status switch
+    private string? ErrorMessageOf(int slot, ProduceStatus status) => status switch
     {
         ProduceStatus.NotEnoughReplicas when _groups[slot] is { } group && _partitions.TryGet(group, out var partition) =>
             $"{partition.InSyncCount} replicas are in sync, and acks=all needs {partition.InSyncReplicasMin} (min.insync.replicas).",

@@ -15,6 +15,6 @@ internal readonly ref struct ReceivedRecords(ReadOnlySpan<byte> bytes, Payload? 
     internal PayloadPool Payloads { get; } = payloads;
 
     /// <summary>Returns the records as a separate, writable payload.</summary>
-    internal Payload Keep() =>
+    internal Payload ToPayload() =>
         frame is not null && frame.Span.Overlaps(Bytes, out var start) ? frame.Extract(start, Bytes.Length) : Payloads.Copy(Bytes);
 }

@@ -18,10 +18,10 @@ namespace RaftLog.Server.Quotas;
 internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
 {
     /// <summary>The maximum throttle time for the request-time quota, because one request's cost does not predict the next.</summary>
-    private static readonly TimeSpan RequestTimePauseMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RequestThrottleTimeMax = TimeSpan.FromSeconds(1);
 
     private readonly QuotaBuckets _buckets = new();
-    private readonly ThrottleTimeTracker _pauses = new();
+    private readonly ThrottleTimeTracker _throttleTimes = new();
     private readonly long _startTimestamp = time.GetTimestamp();
     private ImmutableSortedDictionary<QuotaEntity, ImmutableSortedDictionary<string, double>>? _source;
     private volatile QuotaTable? _table;
@@ -34,12 +34,12 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
 
     /// <summary>Loads the quotas from an image. Must not be called concurrently.</summary>
     /// <returns>True if the quotas changed. The caller must then unmute throttled clients, so that the new quotas apply.</returns>
-    internal bool Follow(MetadataImage image)
+    internal bool ApplyMetadata(MetadataImage image)
     {
         if (ReferenceEquals(_source, image.Quotas)) return false;
         _source = image.Quotas;
         _table = QuotaTable.Of(image.Quotas);
-        _pauses.Clear();
+        _throttleTimes.Clear();
         var replaced = _replaced;
         _replaced = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         replaced.SetResult();
@@ -47,21 +47,21 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     }
 
     /// <summary>Returns the clients throttled since the last quota change, with the quota rate and the total throttle time so far.</summary>
-    internal Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> ReadPauses() => _pauses.Read(Now);
+    internal Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> ReadThrottleTimes() => _throttleTimes.Read(Now);
 
     /// <summary>
     /// Charges a Produce request's bytes. Call before handling it, because the response may be sent immediately and must carry the throttle time.
     /// </summary>
-    internal void Received(RequestContext request, int bytes)
+    internal void RecordReceived(RequestContext request, int bytes)
     {
         if (request.Api == ApiKey.Produce) Charge(request, ClientQuota.Produced, bytes);
     }
 
     /// <summary>Charges thread time spent on a request.</summary>
-    internal void Spent(RequestContext request, TimeSpan onThread)
+    internal void RecordRequestTime(RequestContext request, TimeSpan onThread)
     {
         // Before authentication there is no principal to charge.
-        if (request.Client.Login is null or { IsLoggedIn: true }) Charge(request, ClientQuota.RequestTime, onThread.TotalSeconds * 100);
+        if (request.Client.Sasl is null or { IsAuthenticated: true }) Charge(request, ClientQuota.RequestTime, onThread.TotalSeconds * 100);
     }
 
     /// <summary>
@@ -69,18 +69,18 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     /// client that is over its quota.
     /// </summary>
     /// <param name="request">The request.</param>
-    /// <param name="asked">The limit without a quota.</param>
-    internal int FetchBytesMax(RequestContext request, int asked)
+    /// <param name="requested">The limit without a quota.</param>
+    internal int FetchBytesMax(RequestContext request, int requested)
     {
-        if (Find(request, ClientQuota.Fetched) is not { } share) return asked;
+        if (Find(request, ClientQuota.Fetched) is not { } share) return requested;
         var left = BucketOf(ClientQuota.Fetched, share).Take(0, share.Rate, Now);
-        if (left >= 0) return (int)Math.Min(asked, Math.Max(Math.Max(left, share.Rate), 1));
-        PayOff(request, ClientQuota.Fetched, -left, share.Rate);
+        if (left >= 0) return (int)Math.Min(requested, Math.Max(Math.Max(left, share.Rate), 1));
+        ThrottleForDebt(request, ClientQuota.Fetched, -left, share.Rate);
         return 0;
     }
 
     /// <summary>Charges the record bytes in a Fetch response.</summary>
-    internal void Fetched(RequestContext request, long bytes)
+    internal void RecordFetched(RequestContext request, long bytes)
     {
         if (bytes > 0) Charge(request, ClientQuota.Fetched, bytes);
     }
@@ -90,23 +90,23 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     /// <param name="partitions">The number of partitions; negative to refund unused quota.</param>
     /// <param name="isStrict">True to charge nothing if the quota is already exceeded, for clients that understand THROTTLING_QUOTA_EXCEEDED.</param>
     /// <returns>The throttle time, or zero. In strict mode, a nonzero result means that nothing was charged.</returns>
-    internal TimeSpan Mutate(RequestContext request, int partitions, bool isStrict)
+    internal TimeSpan RecordMutations(RequestContext request, int partitions, bool isStrict)
     {
         if (Find(request, ClientQuota.Mutations) is not { } share) return TimeSpan.Zero;
         var bucket = BucketOf(ClientQuota.Mutations, share);
         var left = isStrict ? bucket.Take(0, share.Rate, Now) : 0;
         if (left >= 0) left = bucket.Take(partitions, share.Rate, Now);
-        else return PauseOf(-left / share.Rate);
-        return isStrict || left >= 0 ? TimeSpan.Zero : PauseOf(-left / share.Rate);
+        else return ThrottleTimeOf(-left / share.Rate);
+        return isStrict || left >= 0 ? TimeSpan.Zero : ThrottleTimeOf(-left / share.Rate);
     }
 
     /// <summary>Waits until an address may open another connection.</summary>
     /// <param name="address">The client's address.</param>
-    /// <param name="patience">The maximum delay. Longer delays cause a rejection, because a waiting connection occupies a slot.</param>
-    /// <param name="gone">Cancelled when the connection closes or the broker stops.</param>
-    /// <exception cref="OperationCanceledException"><paramref name="gone"/> was cancelled during the delay.</exception>
+    /// <param name="timeout">The maximum delay. Longer delays cause a rejection, because a waiting connection occupies a slot.</param>
+    /// <param name="cancellationToken">Cancelled when the connection closes or the broker stops.</param>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellationToken"/> was cancelled during the delay.</exception>
     /// <returns>The exceeded limit, or null if the connection is accepted.</returns>
-    internal async ValueTask<(string Name, int Allowed)?> AdmitAsync(IPAddress address, TimeSpan patience, CancellationToken gone)
+    internal async ValueTask<(string Name, int Allowed)?> AdmitAsync(IPAddress address, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var replaced = _replaced;
         var key = ClientIdentity.NormalizeAddress(address);
@@ -114,20 +114,20 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
         var bucket = _buckets.Of(ClientQuota.Connections, key.ToString(), null, Now);
         var left = bucket.Take(1, rate, Now);
         if (left >= 0) return null;
-        var pause = PauseOf(-left / rate);
-        if (pause > patience)
+        var throttleTime = ThrottleTimeOf(-left / rate);
+        if (throttleTime > timeout)
         {
             bucket.Take(-1, rate, Now);
             return (ClientQuota.Connections.Name(), (int)Math.Ceiling(rate));
         }
 
         // A quota change ends the delay early.
-        var turn = replaced.Task.WaitAsync(pause, time, gone);
-        metrics.Throttled(ClientQuota.Connections.Name(), pause);
-        _pauses.Add(new(ClientQuota.Connections, "", new ClientName("", key.ToString())), rate, pause, Now);
+        var wait = replaced.Task.WaitAsync(throttleTime, time, cancellationToken);
+        metrics.Throttled(ClientQuota.Connections.Name(), throttleTime);
+        _throttleTimes.Add(new(ClientQuota.Connections, "", new ClientName("", key.ToString())), rate, throttleTime, Now);
         try
         {
-            await turn;
+            await wait;
         }
         catch (TimeoutException)
         {
@@ -146,21 +146,21 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
     {
         if (Find(request, quota) is not { } share) return;
         var left = BucketOf(quota, share).Take(amount, share.Rate, Now);
-        if (left < 0) PayOff(request, quota, -left, share.Rate);
+        if (left < 0) ThrottleForDebt(request, quota, -left, share.Rate);
     }
 
-    private void PayOff(RequestContext request, ClientQuota quota, double debt, double rate)
+    private void ThrottleForDebt(RequestContext request, ClientQuota quota, double debt, double rate)
     {
-        var pause = PauseOf(debt / rate);
-        if (quota == ClientQuota.RequestTime && pause > RequestTimePauseMax) pause = RequestTimePauseMax;
-        _pauses.Add(new(quota, request.Client.Principal, ClientName.Of(request)), rate, pause, Now);
-        Pause(request, quota, pause);
+        var throttleTime = ThrottleTimeOf(debt / rate);
+        if (quota == ClientQuota.RequestTime && throttleTime > RequestThrottleTimeMax) throttleTime = RequestThrottleTimeMax;
+        _throttleTimes.Add(new(quota, request.Client.Principal, ClientName.Of(request)), rate, throttleTime, Now);
+        Throttle(request, quota, throttleTime);
     }
 
     /// <summary>Mutes a client for the given time.</summary>
-    internal void Pause(RequestContext request, ClientQuota quota, TimeSpan pause)
+    internal void Throttle(RequestContext request, ClientQuota quota, TimeSpan throttleTime)
     {
-        var added = request.Mute(pause);
+        var added = request.Mute(throttleTime);
         if (added > TimeSpan.Zero) metrics.Throttled(quota.Name(), added);
     }
 
@@ -174,5 +174,5 @@ internal sealed class ClientQuotas(TimeProvider time, IRequestMetrics metrics)
 
     private TokenBucket BucketOf(ClientQuota quota, in QuotaShare share) => _buckets.Of(quota, share.User, share.ClientId, Now);
 
-    private static TimeSpan PauseOf(double seconds) => TimeSpan.FromMilliseconds(Math.Min(Math.Ceiling(seconds * 1000), int.MaxValue));
+    private static TimeSpan ThrottleTimeOf(double seconds) => TimeSpan.FromMilliseconds(Math.Min(Math.Ceiling(seconds * 1000), int.MaxValue));
 }

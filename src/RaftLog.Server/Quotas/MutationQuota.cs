@@ -12,25 +12,25 @@ namespace RaftLog.Server.Quotas;
 /// </param>
 internal sealed class MutationQuota(ClientQuotas quotas, RequestContext context, short strictFrom)
 {
-    private TimeSpan _pause;
+    private TimeSpan _throttleTime;
 
     /// <summary>The throttle time for the response.</summary>
-    internal int ThrottleTimeMs => (int)_pause.TotalMilliseconds;
+    internal int ThrottleTimeMs => (int)_throttleTime.TotalMilliseconds;
 
     /// <summary>Charges a topic's partitions before the change. The last accepted topic may overdraw the quota.</summary>
     /// <returns>The error if the quota is exhausted, otherwise null.</returns>
-    internal (ErrorCode Error, string? Message)? Veto(string topic, int partitions)
+    internal (ErrorCode Error, string? Message)? Charge(string topic, int partitions)
     {
         if (!quotas.AreSet) return null;
         var isStrict = context.Version >= strictFrom;
-        var pause = quotas.Mutate(context, partitions, isStrict);
-        if (pause > _pause) _pause = pause;
-        return isStrict && pause > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaErrorMessages.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
+        var throttleTime = quotas.RecordMutations(context, partitions, isStrict);
+        if (throttleTime > _throttleTime) _throttleTime = throttleTime;
+        return isStrict && throttleTime > TimeSpan.Zero ? (ErrorCode.ThrottlingQuotaExceeded, KafkaErrorMessages.Of(ErrorCode.ThrottlingQuotaExceeded)) : null;
     }
 
-    /// <summary>Refunds the partitions that <see cref="Veto"/> charged for topics that this request did not change.</summary>
-    internal void GiveBack(int partitions)
+    /// <summary>Refunds the partitions that <see cref="Charge"/> charged for topics that this request did not change.</summary>
+    internal void Refund(int partitions)
     {
-        if (quotas.AreSet && partitions > 0) quotas.Mutate(context, -partitions, isStrict: false);
+        if (quotas.AreSet && partitions > 0) quotas.RecordMutations(context, -partitions, isStrict: false);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class QuotaBuckets
     /// <summary>Gets or creates the bucket for a quota, user and client id.</summary>
     internal TokenBucket Of(ClientQuota quota, string? user, string? clientId, TimeSpan now)
     {
-        var key = (quota, Cut(user), Cut(clientId));
+        var key = (quota, Truncate(user), Truncate(clientId));
         return _buckets.TryGetValue(key, out var bucket) ? bucket : Add(key, now);
     }
 
@@ -46,5 +46,5 @@ internal sealed class QuotaBuckets
         }
     }
 
-    private static string? Cut(string? name) => name is { Length: > NameCharsMax } ? name[..NameCharsMax] : name;
+    private static string? Truncate(string? name) => name is { Length: > NameCharsMax } ? name[..NameCharsMax] : name;
 }

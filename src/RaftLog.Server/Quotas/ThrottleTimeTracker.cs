@@ -9,23 +9,23 @@ internal sealed class ThrottleTimeTracker
     internal const int CountMax = 1000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<ThrottledClient, (double Rate, TimeSpan Total, TimeSpan Until)> _pauses = [];
+    private readonly Dictionary<ThrottledClient, (double Rate, TimeSpan Total, TimeSpan Until)> _throttleTimes = [];
     private TimeSpan _fullUntil;
 
     /// <summary>Records a throttle that starts now. Overlapping throttles, on any of the client's connections, count once.</summary>
-    internal void Add(ThrottledClient who, double rate, TimeSpan pause, TimeSpan now)
+    internal void Add(ThrottledClient client, double rate, TimeSpan throttleTime, TimeSpan now)
     {
         lock (_lock)
         {
-            if (!_pauses.TryGetValue(who, out var known) && !TryMakeRoom(now)) return;
-            var (from, until) = (known.Until > now ? known.Until : now, now + pause);
-            if (until > from) _pauses[who] = (rate, known.Total + (until - from), until);
+            if (!_throttleTimes.TryGetValue(client, out var known) && !TryMakeRoom(now)) return;
+            var (from, until) = (known.Until > now ? known.Until : now, now + throttleTime);
+            if (until > from) _throttleTimes[client] = (rate, known.Total + (until - from), until);
         }
     }
 
     internal void Clear()
     {
-        lock (_lock) _pauses.Clear();
+        lock (_lock) _throttleTimes.Clear();
     }
 
     /// <summary>Returns each entry's quota rate and the throttle time elapsed so far.</summary>
@@ -33,22 +33,22 @@ internal sealed class ThrottleTimeTracker
     {
         lock (_lock)
         {
-            return _pauses.ToDictionary(
+            return _throttleTimes.ToDictionary(
                 static each => each.Key, each => (each.Value.Rate, each.Value.Until > now ? each.Value.Total - (each.Value.Until - now) : each.Value.Total));
         }
     }
 
     private bool TryMakeRoom(TimeSpan now)
     {
-        if (_pauses.Count < CountMax) return true;
+        if (_throttleTimes.Count < CountMax) return true;
         if (now < _fullUntil) return false;
         _fullUntil = now + TimeSpan.FromSeconds(1);
-        foreach (var (who, pause) in _pauses)
+        foreach (var (client, throttleTime) in _throttleTimes)
         {
-            if (pause.Until <= now) _pauses.Remove(who);
+            if (throttleTime.Until <= now) _throttleTimes.Remove(client);
         }
 
-        return _pauses.Count < CountMax;
+        return _throttleTimes.Count < CountMax;
     }
 
     /// <summary>A client and the quota that throttles it.</summary>

@@ -16,37 +16,37 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
     /// <inheritdoc/>
     protected sealed override void Handle(RequestContext context, TRequest request)
     {
-        var answer = AnswerAsync(context, request);
-        if (answer.IsCompletedSuccessfully) context.Respond(answer.Result);
-        else _ = FinishAsync(context, request, answer);
+        var processing = ProcessAsync(context, request);
+        if (processing.IsCompletedSuccessfully) context.Respond(processing.Result);
+        else _ = FinishAsync(context, request, processing);
     }
 
     /// <summary>Builds the response. Must not block, and must copy any request bytes that it needs before its first await.</summary>
-    protected abstract Task<TResponse> AnswerAsync(RequestContext context, TRequest request);
+    protected abstract Task<TResponse> ProcessAsync(RequestContext context, TRequest request);
 
-    private async Task FinishAsync(RequestContext context, TRequest request, Task<TResponse> answer)
+    private async Task FinishAsync(RequestContext context, TRequest request, Task<TResponse> processing)
     {
         try
         {
-            context.Respond(await answer);
+            context.Respond(await processing);
         }
         catch (MetadataUnavailableException e)
         {
-            context.Note(e.Error);
-            Respond(context, Refuse(context, request, e.Error));
+            context.RecordError(e.Error);
+            Respond(context, BuildErrorResponse(context, request, e.Error));
         }
         catch (TimeoutException)
         {
             // The client's timeout expired. The operation may still complete.
-            context.Note(ErrorCode.RequestTimedOut);
-            Respond(context, Refuse(context, request, ErrorCode.RequestTimedOut));
+            context.RecordError(ErrorCode.RequestTimedOut);
+            Respond(context, BuildErrorResponse(context, request, ErrorCode.RequestTimedOut));
         }
 #pragma warning disable CA1031 // The request's exception boundary; see RequestDispatcher.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Answer(this, context, request);
+            HandlerFailure.Respond(this, context, request);
         }
     }
 

@@ -35,22 +35,22 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
         {
             // The request's exception boundary; see RequestDispatcher.
             Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Answer(this, context, request);
+            HandlerFailure.Respond(this, context, request);
         }
     }
 
-    private void Respond(RequestContext context, TRequest request, Func<TResponse> answer) => context.RespondInTurn(() =>
+    private void Respond(RequestContext context, TRequest request, Func<TResponse> buildResponse) => context.RespondDeferred(() =>
     {
         try
         {
-            return answer();
+            return buildResponse();
         }
         catch (Exception e)
         {
             // Also an exception boundary: the response may be built long after the dispatcher has returned.
             Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            context.Note(ErrorCode.UnknownServerError);
-            return Refuse(context, request, ErrorCode.UnknownServerError)!; // these APIs always have an error response
+            context.RecordError(ErrorCode.UnknownServerError);
+            return BuildErrorResponse(context, request, ErrorCode.UnknownServerError)!; // these APIs always have an error response
         }
     });
 }

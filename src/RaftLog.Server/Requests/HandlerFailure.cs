@@ -6,12 +6,12 @@ namespace RaftLog.Server.Requests;
 internal static class HandlerFailure
 {
     /// <summary>Responds with the API's error response, or closes the connection if the API has none.</summary>
-    internal static void Answer(IRequestHandler handler, RequestContext context, IWireMessage request, ErrorCode error = ErrorCode.UnknownServerError)
+    internal static void Respond(IRequestHandler handler, RequestContext context, IWireMessage request, ErrorCode error = ErrorCode.UnknownServerError)
     {
-        if (context.IsAnswered) return;
-        context.Note(error);
-        var refusal = handler.Refuse(context, request, error);
-        if (refusal is null) context.CloseConnection();
-        else context.Respond(refusal);
+        if (context.IsCompleted) return;
+        context.RecordError(error);
+        var rejection = handler.BuildErrorResponse(context, request, error);
+        if (rejection is null) context.CloseConnection();
+        else context.Respond(rejection);
     }
 }

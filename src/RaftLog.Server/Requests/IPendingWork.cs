@@ -7,5 +7,5 @@ internal interface IPendingWork
     void Abandon();
 
     /// <summary>The connection is draining: respond now with the available data. Called on any thread; must not block.</summary>
-    void Hurry();
+    void CompleteEarly();
 }

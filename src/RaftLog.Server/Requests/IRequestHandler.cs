@@ -12,5 +12,5 @@ internal interface IRequestHandler
     void Handle(RequestContext context, IWireMessage request);
 
     /// <summary>Builds a response that fails the whole request with <paramref name="error"/>. Returns null if the API cannot express that.</summary>
-    IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error);
+    IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error);
 }

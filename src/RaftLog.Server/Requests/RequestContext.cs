@@ -14,14 +14,14 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
 {
     private readonly long _receivedTimestamp = time.GetTimestamp();
     private long _handledTimestamp;
-    private long _answeredTimestamp;
-    private int _isAnswered;
+    private long _completedTimestamp;
+    private int _isCompleted;
     private long _retainedBytes;
     private long _heldBytes;
     private IPendingWork? _pending;
     private bool _isAbandoned;
-    private bool _isHurried;
-    private Func<IWireMessage>? _answerInTurn;
+    private bool _completesEarly;
+    private Func<IWireMessage>? _buildResponse;
     private IWireMessage? _response;
 
     /// <summary>The requesting client.</summary>
@@ -48,18 +48,18 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal RequestFault? Fault { get; init; }
 
     /// <summary>Optional callback, invoked before the response is sent. The argument is null if the response is deferred or there is none.</summary>
-    internal Action<IWireMessage?>? Answered { get; set; }
+    internal Action<IWireMessage?>? Completed { get; set; }
 
     /// <summary>The first error noted, for metrics.</summary>
     internal ErrorCode FirstError { get; private set; }
 
     /// <summary>True once the request has been completed.</summary>
-    internal bool IsAnswered => Volatile.Read(ref _isAnswered) != 0;
+    internal bool IsCompleted => Volatile.Read(ref _isCompleted) != 0;
 
     // The following members are used by the response queue.
 
     /// <summary>The response, or null if there is none. A deferred response is built on first access.</summary>
-    internal IWireMessage? Response => _response ?? PutTogether();
+    internal IWireMessage? Response => _response ?? BuildDeferredResponse();
 
     /// <summary>The buffers that the response references; disposed once it is written or dropped.</summary>
     internal IDisposable? Borrowed { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal bool ClosesConnection { get; private set; }
 
     /// <summary>The reason to close the connection after this response; null to keep it open.</summary>
-    internal ConnectionCloseReason? EndsWith { get; set; }
+    internal ConnectionCloseReason? CloseReason { get; set; }
 
     /// <summary>True when the request and response are raw SASL tokens without headers.</summary>
     internal bool IsRawToken { get; init; }
@@ -89,7 +89,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal bool IsExclusive { get; set; }
 
     /// <summary>Records an error for metrics. Only the first is kept.</summary>
-    internal void Note(ErrorCode error)
+    internal void RecordError(ErrorCode error)
     {
         if (FirstError == ErrorCode.None) FirstError = error;
     }
@@ -101,7 +101,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     internal TimeSpan Age => time.GetElapsedTime(_receivedTimestamp);
 
     /// <summary>The time at which the response became ready, on the broker's monotonic clock.</summary>
-    internal long AnsweredTimestamp => _answeredTimestamp;
+    internal long CompletedTimestamp => _completedTimestamp;
 
     /// <summary>Charges the response's actual or expected bytes against the connection's limit on unsent bytes.</summary>
     internal void Retain(long bytes)
@@ -134,29 +134,29 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     /// Completes the request with a deferred response, built after all earlier responses so that it is never staler than they are. It does not
     /// reflect changes made by a later exclusive request (<see cref="RequestOrder.Exclusive"/>).
     /// </summary>
-    /// <param name="answer">Builds the response, usually on the writing thread. Must use only in-memory state and must not block.</param>
+    /// <param name="buildResponse">Builds the response, usually on the writing thread. Must use only in-memory state and must not block.</param>
     /// <param name="borrowed">As for <see cref="Respond"/>.</param>
-    internal bool RespondInTurn(Func<IWireMessage> answer, IDisposable? borrowed = null) => Finish(null, answer, borrowed, closes: false);
+    internal bool RespondDeferred(Func<IWireMessage> buildResponse, IDisposable? borrowed = null) => Finish(null, buildResponse, borrowed, closes: false);
 
     /// <summary>Completes the request without a response (acks=0).</summary>
-    internal bool RespondNothing() => Finish(null, null, null, closes: false);
+    internal bool CompleteWithoutResponse() => Finish(null, null, null, closes: false);
 
     /// <summary>Closes the connection after all earlier responses have been sent.</summary>
     internal bool CloseConnection() => Finish(null, null, null, closes: true);
 
     /// <summary>Records that the handler has returned, whether or not it has responded.</summary>
-    internal void Handled()
+    internal void MarkHandled()
     {
-        if (!IsAnswered) Volatile.Write(ref _handledTimestamp, time.GetTimestamp());
+        if (!IsCompleted) Volatile.Write(ref _handledTimestamp, time.GetTimestamp());
     }
 
     /// <summary>Registers work to notify when the request is abandoned or hurried. Notifies immediately if that has already happened.</summary>
-    internal void Pend(IPendingWork work)
+    internal void SetPendingWork(IPendingWork work)
     {
         Volatile.Write(ref _pending, work);
         Interlocked.MemoryBarrier();
         if (Volatile.Read(ref _isAbandoned)) work.Abandon();
-        else if (Volatile.Read(ref _isHurried)) work.Hurry();
+        else if (Volatile.Read(ref _completesEarly)) work.CompleteEarly();
     }
 
     /// <summary>Notifies the pending work that the connection has closed.</summary>
@@ -168,11 +168,11 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     }
 
     /// <summary>Makes the pending work respond now, because the connection is draining.</summary>
-    internal void Hurry()
+    internal void CompleteEarly()
     {
-        Volatile.Write(ref _isHurried, true);
+        Volatile.Write(ref _completesEarly, true);
         Interlocked.MemoryBarrier();
-        Volatile.Read(ref _pending)?.Hurry();
+        Volatile.Read(ref _pending)?.CompleteEarly();
     }
 
     /// <summary>Returns the latency breakdown. Call when the response is written.</summary>
@@ -180,11 +180,11 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     {
         // Another thread may respond before the handler returns. The waiting time is then zero.
         var handled = Volatile.Read(ref _handledTimestamp);
-        if (handled == 0 || handled > _answeredTimestamp) handled = _answeredTimestamp;
+        if (handled == 0 || handled > _completedTimestamp) handled = _completedTimestamp;
         return new RequestTimes(
             time.GetElapsedTime(_receivedTimestamp, handled),
-            time.GetElapsedTime(handled, _answeredTimestamp),
-            time.GetElapsedTime(_answeredTimestamp));
+            time.GetElapsedTime(handled, _completedTimestamp),
+            time.GetElapsedTime(_completedTimestamp));
     }
 
     /// <summary>Releases the response's resources, whether or not it was written.</summary>
@@ -192,7 +192,7 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     {
         Borrowed?.Dispose();
         Borrowed = null;
-        (_answerInTurn, _response) = (null, null);
+        (_buildResponse, _response) = (null, null);
         if (_retainedBytes != 0) queue.Retain(-_retainedBytes);
         _retainedBytes = 0;
         if (_heldBytes != 0) queue.Hold(-_heldBytes);
@@ -200,24 +200,24 @@ internal sealed class RequestContext(IResponseQueue queue, ClientIdentity client
     }
 
     /// <summary>Builds a deferred response once. The writing and reading threads may both call this, and get the same response.</summary>
-    private IWireMessage? PutTogether()
+    private IWireMessage? BuildDeferredResponse()
     {
-        if (_answerInTurn is not { } answer) return null;
-        lock (answer) return _response ??= answer();
+        if (_buildResponse is not { } buildResponse) return null;
+        lock (buildResponse) return _response ??= buildResponse();
     }
 
-    private bool Finish(IWireMessage? response, Func<IWireMessage>? answerInTurn, IDisposable? borrowed, bool closes)
+    private bool Finish(IWireMessage? response, Func<IWireMessage>? buildResponse, IDisposable? borrowed, bool closes)
     {
-        if (Interlocked.Exchange(ref _isAnswered, 1) != 0)
+        if (Interlocked.Exchange(ref _isCompleted, 1) != 0)
         {
             borrowed?.Dispose();
             return false;
         }
 
-        _answeredTimestamp = time.GetTimestamp();
-        (_response, _answerInTurn) = (response, answerInTurn);
+        _completedTimestamp = time.GetTimestamp();
+        (_response, _buildResponse) = (response, buildResponse);
         Borrowed = borrowed;
-        Answered?.Invoke(response);
+        Completed?.Invoke(response);
         ClosesConnection = closes || Fault is { LosesAnswer: true };
         if (Fault is { } fault && fault.Delay > TimeSpan.Zero) _ = CompleteLaterAsync(fault.Delay);
         else queue.Completed(this);

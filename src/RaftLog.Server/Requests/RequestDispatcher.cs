@@ -12,26 +12,26 @@ namespace RaftLog.Server.Requests;
 internal static class RequestDispatcher
 {
     /// <summary>
-    /// Dispatches one frame on the calling thread. The request is queued in <paramref name="answers"/> before its handler runs. The frame's memory
+    /// Dispatches one frame on the calling thread. The request is queued in <paramref name="responses"/> before its handler runs. The frame's memory
     /// may be reused after this returns.
     /// </summary>
     /// <returns>A protocol violation that requires closing the connection, or null.</returns>
     internal static ProtocolViolation? Dispatch(
-        ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
+        ConnectionServices services, ClientConnection connection, ResponseQueue responses, in ContiguousFrame frame, int chargedBytes)
     {
-        if (connection.Client.Login is { ExpectsRawToken: true }) return DispatchToken(services, connection, answers, frame, chargedBytes);
+        if (connection.Client.Sasl is { ExpectsRawToken: true }) return DispatchToken(services, connection, responses, frame, chargedBytes);
         var status = RequestDecoder.TryReadHeader(frame.Memory, out var header, out var bodyOffset);
         if (status is DecodeStatus.Done or DecodeStatus.UnsupportedVersion && services.Apis.TryGet(header.RequestApiKey, out var api))
         {
-            if (status == DecodeStatus.Done) connection.Client.NoteId(header.ClientId);
-            var isUnaware = connection.Client.Login is { IsRefusalUnheard: true } && header.RequestApiKey == ApiKey.Metadata && status == DecodeStatus.Done;
-            if (!isUnaware && connection.Client.Login?.Judge(header.RequestApiKey) is { } refusal)
+            if (status == DecodeStatus.Done) connection.Client.RecordClientId(header.ClientId);
+            var missedAuthenticationError = connection.Client.Sasl is { IsFailureUnacknowledged: true } && header.RequestApiKey == ApiKey.Metadata && status == DecodeStatus.Done;
+            if (!missedAuthenticationError && connection.Client.Sasl?.CheckRequest(header.RequestApiKey) is { } violation)
             {
                 connection.ReleaseRequestMemory(chargedBytes);
-                return refusal;
+                return violation;
             }
 
-            var context = new RequestContext(answers, connection.Client, header, services.Time)
+            var context = new RequestContext(responses, connection.Client, header, services.Time)
             {
                 ChargedBytes = chargedBytes,
                 Frame = frame.Payload,
@@ -39,36 +39,36 @@ internal static class RequestDispatcher
                 IsExclusive = api.Order == RequestOrder.Exclusive,
                 Fault = status == DecodeStatus.Done ? services.Faults?.Next(header.RequestApiKey, header.ClientId ?? "") : null,
             };
-            if (isUnaware) return RepeatRefusal(answers, context, frame.Memory, header, bodyOffset);
-            if (status == DecodeStatus.Done) return Dispatch(services, answers, api, context, frame.Memory, header, bodyOffset);
+            if (missedAuthenticationError) return RepeatAuthenticationError(responses, context, frame.Memory, header, bodyOffset);
+            if (status == DecodeStatus.Done) return Dispatch(services, responses, api, context, frame.Memory, header, bodyOffset);
             if (header.RequestApiKey == ApiKey.ApiVersions)
             {
                 // KIP-511: respond in v0 without parsing the request body.
-                answers.Enter(context);
-                context.Note(ErrorCode.UnsupportedVersion);
+                responses.Enqueue(context);
+                context.RecordError(ErrorCode.UnsupportedVersion);
                 context.Respond(services.Apis.UnsupportedApiVersions());
                 return null;
             }
         }
 
         connection.ReleaseRequestMemory(chargedBytes);
-        return Explain(status, header, connection.Client, frame.Memory.Span);
+        return ViolationOf(status, header, connection.Client, frame.Memory.Span);
     }
 
     /// <summary>Handles a raw SASL token as a SaslAuthenticate request.</summary>
     private static ProtocolViolation? DispatchToken(
-        ConnectionServices services, ClientConnection connection, ResponseQueue answers, in ContiguousFrame frame, int chargedBytes)
+        ConnectionServices services, ClientConnection connection, ResponseQueue responses, in ContiguousFrame frame, int chargedBytes)
     {
         services.Apis.TryGet(ApiKey.SaslAuthenticate, out var api);
         Invariant.Check(api is not null);
-        var context = new RequestContext(answers, connection.Client, new RequestHeader { RequestApiKey = ApiKey.SaslAuthenticate }, services.Time)
+        var context = new RequestContext(responses, connection.Client, new RequestHeader { RequestApiKey = ApiKey.SaslAuthenticate }, services.Time)
         {
             ChargedBytes = chargedBytes,
             IsExclusive = true,
             IsRawToken = true,
         };
-        answers.Enter(context);
-        Handle(services, answers, api, context, new SaslAuthenticateRequest { AuthBytes = frame.Memory }, frame.Memory.Length);
+        responses.Enqueue(context);
+        Handle(services, responses, api, context, new SaslAuthenticateRequest { AuthBytes = frame.Memory }, frame.Memory.Length);
         return null;
     }
 
@@ -76,24 +76,24 @@ internal static class RequestDispatcher
     /// Works around kafkajs, which ignores a rejected token and requests metadata. It would keep retrying a closed connection, so return the
     /// authentication error for each topic. No handler runs, so the response reveals nothing about the cluster.
     /// </summary>
-    private static ProtocolViolation? RepeatRefusal(ResponseQueue answers, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
+    private static ProtocolViolation? RepeatAuthenticationError(ResponseQueue responses, RequestContext context, ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset)
     {
         const ErrorCode Error = ErrorCode.SaslAuthenticationFailed;
         const int TopicsMax = 1000; // the client is not authenticated
-        answers.Enter(context);
+        responses.Enqueue(context);
         var isRead = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out _, TopicsMax) == DecodeStatus.Done;
-        var asked = isRead ? (request as MetadataRequest)?.Topics : null;
-        context.EndsWith = ConnectionCloseReason.LoginFailed;
-        context.Note(Error);
-        context.Respond(new MetadataResponse { Topics = asked?.ConvertAll(static topic => new MetadataResponse.Topic { Name = topic.Name ?? "", ErrorCode = Error }) ?? [] });
+        var requested = isRead ? (request as MetadataRequest)?.Topics : null;
+        context.CloseReason = ConnectionCloseReason.LoginFailed;
+        context.RecordError(Error);
+        context.Respond(new MetadataResponse { Topics = requested?.ConvertAll(static topic => new MetadataResponse.Topic { Name = topic.Name ?? "", ErrorCode = Error }) ?? [] });
         return null;
     }
 
-    private static ProtocolViolation Explain(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
+    private static ProtocolViolation ViolationOf(DecodeStatus status, RequestHeader header, ClientIdentity client, ReadOnlySpan<byte> frame)
     {
         // Detect SASL tokens first: parsed as a header, their credentials would be logged.
         if (ForeignProtocol.IsSaslToken(frame)) return ProtocolViolation.Sasl(client);
-        client.NoteId(header.ClientId);
+        client.RecordClientId(header.ClientId);
         return status switch
         {
             DecodeStatus.Malformed => new ProtocolViolation("a malformed request header"),
@@ -105,14 +105,14 @@ internal static class RequestDispatcher
 
     private static ProtocolViolation? Dispatch(
         ConnectionServices services,
-        ResponseQueue answers,
+        ResponseQueue responses,
         ServedApi api,
         RequestContext context,
         ReadOnlyMemory<byte> frame,
         RequestHeader header,
         int bodyOffset)
     {
-        answers.Enter(context);
+        responses.Enqueue(context);
         var status = RequestDecoder.TryReadBody(frame, header, bodyOffset, out var request, out var problem, services.Options.RequestElementsMax);
         if (status != DecodeStatus.Done)
         {
@@ -122,24 +122,24 @@ internal static class RequestDispatcher
             return new ProtocolViolation($"a malformed {header.RequestApiKey} request of version {header.RequestApiVersion}", $": {problem}");
         }
 
-        Handle(services, answers, api, context, request!, frame.Length); // decoded, so not null
+        Handle(services, responses, api, context, request!, frame.Length); // decoded, so not null
         return null;
     }
 
     private static void Handle(
-        ConnectionServices services, ResponseQueue answers, ServedApi api, RequestContext context, IWireMessage request, int requestBytes)
+        ConnectionServices services, ResponseQueue responses, ServedApi api, RequestContext context, IWireMessage request, int requestBytes)
     {
         try
         {
-            if (context.IsExclusive) answers.PutTogetherWhatWaits();
+            if (context.IsExclusive) responses.BuildDeferredResponses();
             DuplicateResources.RemoveFrom(request);
-            services.Audit?.Watch(context, request);
-            if (services.Quotas.AreSet) services.Quotas.Received(context, requestBytes);
+            services.Audit?.AuditOnResponse(context, request);
+            if (services.Quotas.AreSet) services.Quotas.RecordReceived(context, requestBytes);
             if (services.Faults?.CutOff(context.Api, context.ClientId) is not null) context.CloseConnection();
-            else if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Answer(api.Handler, context, request, error);
+            else if (context.Fault is { Error: not ErrorCode.None and var error }) HandlerFailure.Respond(api.Handler, context, request, error);
             else api.Handler.Handle(context, request);
-            context.Handled();
-            if (services.Quotas.AreSet) services.Quotas.Spent(context, context.Age);
+            context.MarkHandled();
+            if (services.Quotas.AreSet) services.Quotas.RecordRequestTime(context, context.Age);
         }
 #pragma warning disable CA1031 // Exception boundary: a handler failure becomes an error response, and the connection stays open.
         catch (Exception e)
@@ -154,6 +154,6 @@ internal static class RequestDispatcher
         ConnectionServices services, IRequestHandler handler, RequestContext context, IWireMessage request, Exception exception)
     {
         Requests.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
-        HandlerFailure.Answer(handler, context, request);
+        HandlerFailure.Respond(handler, context, request);
     }
 }

@@ -13,11 +13,11 @@ internal abstract class RequestHandler<TRequest, TResponse> : IRequestHandler
     public void Handle(RequestContext context, IWireMessage request) => Handle(context, (TRequest)request);
 
     /// <inheritdoc/>
-    public IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error) => Refuse(context, (TRequest)request, error);
+    public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => BuildErrorResponse(context, (TRequest)request, error);
 
     /// <summary>See <see cref="IRequestHandler.Handle"/>.</summary>
     protected abstract void Handle(RequestContext context, TRequest request);
 
-    /// <summary>See <see cref="IRequestHandler.Refuse"/>.</summary>
-    protected abstract TResponse? Refuse(RequestContext context, TRequest request, ErrorCode error);
+    /// <summary>See <see cref="IRequestHandler.BuildErrorResponse"/>.</summary>
+    protected abstract TResponse? BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error);
 }

@@ -6,11 +6,11 @@ namespace RaftLog.Server.Security;
 internal sealed class AllowAll : IAuthorizer
 {
     /// <inheritdoc/>
-    public bool HasRules => false;
+    public bool HasAcls => false;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal) => true;
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial) => true;
 
     /// <inheritdoc/>
-    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;
 }

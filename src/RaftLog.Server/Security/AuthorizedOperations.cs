@@ -6,7 +6,7 @@ namespace RaftLog.Server.Security;
 internal static class AuthorizedOperations
 {
     /// <summary>The field's value when the client did not request it.</summary>
-    internal const int NotAsked = int.MinValue;
+    internal const int NotRequested = int.MinValue;
 
     private static readonly AclOperation[] OfTopics =
     [
@@ -35,7 +35,7 @@ internal static class AuthorizedOperations
 
     /// <summary>Returns the client's authorized operations on the cluster. As in Kafka, none are reported without Describe on the cluster.</summary>
     internal static int OnCluster(IAuthorizer authorizer, IAuthorizableRequest context) =>
-        authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.LeaveOut)
+        authorizer.Allows(context, AclOperation.Describe, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.Omit)
             ? Collect(authorizer, context, OfCluster, AclResource.Cluster, IAuthorizer.ClusterName)
             : 0;
 
@@ -45,7 +45,7 @@ internal static class AuthorizedOperations
         var bits = 0;
         foreach (var operation in operations)
         {
-            if (authorizer.Allows(context, operation, resource, name, OnDenial.LeaveOut)) bits |= 1 << (int)operation;
+            if (authorizer.Allows(context, operation, resource, name, OnDenial.Omit)) bits |= 1 << (int)operation;
         }
 
         return bits;

@@ -7,10 +7,10 @@ internal enum Credential
     None,
 
     /// <summary>An invalid token or password.</summary>
-    Wrong,
+    Invalid,
 
     /// <summary>A password, presented before the broker has loaded its users.</summary>
-    TooEarly,
+    NotReady,
 
     /// <summary>The token in <c>admin.tokenFile</c>, which has no principal.</summary>
     Token,

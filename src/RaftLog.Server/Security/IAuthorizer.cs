@@ -10,11 +10,11 @@ internal interface IAuthorizer
     const string ClusterName = StandardAcl.ClusterName;
 
     /// <summary>True when ACLs are enabled. Otherwise the ACL APIs return SECURITY_DISABLED.</summary>
-    bool HasRules { get; }
+    bool HasAcls { get; }
 
     /// <summary>True if the client of <paramref name="context"/> may perform the operation on the resource.</summary>
-    bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail);
+    bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail);
 
     /// <summary>True if the client may perform the operation on at least one resource of this type.</summary>
-    bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource);
+    bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource);
 }

@@ -7,8 +7,8 @@ internal enum OnDenial
     Fail,
 
     /// <summary>The handler checks an alternative permission.</summary>
-    AskForOther,
+    TryAlternative,
 
     /// <summary>The handler silently omits an item that the client did not request by name.</summary>
-    LeaveOut,
+    Omit,
 }

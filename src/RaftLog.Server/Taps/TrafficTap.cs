@@ -14,7 +14,7 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     private const int ReadersMax = 64;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<(RaftGroupId Group, ErrorCode Error), (int Count, string? Message)> _refusals = [];
+    private readonly Dictionary<(RaftGroupId Group, ErrorCode Error), (int Count, string? Message)> _rejections = [];
     private readonly Dictionary<RaftGroupId, Dictionary<ClientName, Reader>> _readers = read.ToDictionary(static group => group, static _ => new Dictionary<ClientName, Reader>());
     private BatchTally _batches;
 
@@ -35,10 +35,10 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
         lock (_lock) _batches += BatchTally.Of(bytes, times);
     }
 
-    internal void Refused(RaftGroupId group, ErrorCode error, string? message)
+    internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
     {
         if (!Counts(group)) return;
-        lock (_lock) _refusals[(group, error)] = (_refusals.GetValueOrDefault((group, error)).Count + 1, message);
+        lock (_lock) _rejections[(group, error)] = (_rejections.GetValueOrDefault((group, error)).Count + 1, message);
     }
 
     internal void Fetched(ClientName name, RaftGroupId group, long offset, bool hasRecords)
@@ -52,9 +52,9 @@ internal sealed class TrafficTap(IEnumerable<RaftGroupId> read, Guid? topic)
     }
 
     /// <summary>Lists rejection counts by partition and error, each with its latest message.</summary>
-    internal List<(RaftGroupId Group, ErrorCode Error, int Count, string? Message)> ListRefusals()
+    internal List<(RaftGroupId Group, ErrorCode Error, int Count, string? Message)> ListRejections()
     {
-        lock (_lock) return [.. _refusals.Select(static each => (each.Key.Group, each.Key.Error, each.Value.Count, each.Value.Message))];
+        lock (_lock) return [.. _rejections.Select(static each => (each.Key.Group, each.Key.Error, each.Value.Count, each.Value.Message))];
     }
 
     internal List<ReaderTally> ListReaders(RaftGroupId group)

@@ -41,9 +41,9 @@ internal sealed class TrafficTaps
     }
 
     /// <summary>Records a rejected batch.</summary>
-    internal void Refused(RaftGroupId group, ErrorCode error, string? message)
+    internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
     {
-        foreach (var tap in _open) tap.Refused(group, error, message);
+        foreach (var tap in _open) tap.Rejected(group, error, message);
     }
 
     /// <summary>Records a partition's fetch response, with or without records.</summary>

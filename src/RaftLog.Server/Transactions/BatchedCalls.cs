@@ -32,35 +32,35 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
     private const int RowsMax = 128;
 
     /// <summary>A row that takes longer fails with REQUEST_TIMED_OUT, so that it does not delay the other rows in its call.</summary>
-    private const int PatienceSeconds = 3;
+    private const int TimeoutSeconds = 3;
 
-    private readonly ConcurrentDictionary<NodeId, BrokerCallQueue> _lanes = new();
+    private readonly ConcurrentDictionary<NodeId, BrokerCallQueue> _queues = new();
 
     /// <summary>Registers the handler for calls from other brokers.</summary>
-    internal void Register(PeerCallDispatcher dispatcher) => dispatcher.Register(TRow.CallKind, AnswerAsync);
+    internal void Register(PeerCallDispatcher dispatcher) => dispatcher.Register(TRow.CallKind, HandleAsync);
 
     /// <summary>
     /// Executes a row on a broker. Always completes. After BROKER_NOT_AVAILABLE or REQUEST_TIMED_OUT, the row may have been executed, or may still
     /// be.
     /// </summary>
-    internal Task<ErrorCode> AskAsync(NodeId broker, TRow row)
+    internal Task<ErrorCode> SubmitAsync(NodeId broker, TRow row)
     {
         if (broker == self) return ServeAsync(row);
         if (broker.IsNone) return Task.FromResult(ErrorCode.LeaderNotAvailable);
-        var lane = _lanes.GetOrAdd(broker, static _ => new BrokerCallQueue());
-        var asked = new PendingRow(row, new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously));
-        if (lane.Add(asked)) _ = SendAsync(broker, lane);
-        return asked.Outcome.Task;
+        var queue = _queues.GetOrAdd(broker, static _ => new BrokerCallQueue());
+        var pending = new PendingRow(row, new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously));
+        if (queue.Add(pending)) _ = SendAsync(broker, queue);
+        return pending.Outcome.Task;
     }
 
-    private async Task SendAsync(NodeId broker, BrokerCallQueue lane)
+    private async Task SendAsync(NodeId broker, BrokerCallQueue queue)
     {
-        while (lane.TakeOrRelease() is { } rows)
+        while (queue.TakeOrRelease() is { } rows)
         {
-            var answer = await CallAsync(broker, rows);
-            var isAnswered = answer.Length == rows.Length * sizeof(short);
+            var response = await CallAsync(broker, rows);
+            var hasResponse = response.Length == rows.Length * sizeof(short);
             for (var i = 0; i < rows.Length; i++)
-                rows[i].Outcome.SetResult(isAnswered ? (ErrorCode)BinaryPrimitives.ReadInt16BigEndian(answer.Span[(i * sizeof(short))..]) : ErrorCode.BrokerNotAvailable);
+                rows[i].Outcome.SetResult(hasResponse ? (ErrorCode)BinaryPrimitives.ReadInt16BigEndian(response.Span[(i * sizeof(short))..]) : ErrorCode.BrokerNotAvailable);
         }
     }
 
@@ -81,7 +81,7 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new KafkaWriter(output);
-        foreach (var asked in rows) asked.Row.Write(ref writer);
+        foreach (var pending in rows) pending.Row.Write(ref writer);
         writer.Complete();
         return output.WrittenMemory;
     }
@@ -94,19 +94,19 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         return rows;
     }
 
-    private async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
+    private async ValueTask<ReadOnlyMemory<byte>> HandleAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         var errors = await Task.WhenAll(Read(request).ConvertAll(ServeAsync));
-        var answer = new byte[errors.Length * sizeof(short)];
-        for (var i = 0; i < errors.Length; i++) BinaryPrimitives.WriteInt16BigEndian(answer.AsSpan(i * sizeof(short)), (short)errors[i]);
-        return answer;
+        var response = new byte[errors.Length * sizeof(short)];
+        for (var i = 0; i < errors.Length; i++) BinaryPrimitives.WriteInt16BigEndian(response.AsSpan(i * sizeof(short)), (short)errors[i]);
+        return response;
     }
 
     private async Task<ErrorCode> ServeAsync(TRow row)
     {
         try
         {
-            return await serve(row).WaitAsync(TimeSpan.FromSeconds(PatienceSeconds), time);
+            return await serve(row).WaitAsync(TimeSpan.FromSeconds(TimeoutSeconds), time);
         }
         catch (TimeoutException)
         {
@@ -124,11 +124,11 @@ internal sealed class BatchedCalls<TRow>(NodeId self, IPeerCalls peers, TimeProv
         private int _senders;
 
         /// <returns>True when the caller has become a sender.</returns>
-        internal bool Add(in PendingRow asked)
+        internal bool Add(in PendingRow pending)
         {
             lock (_lock)
             {
-                _waiting.Enqueue(asked);
+                _waiting.Enqueue(pending);
                 if (_senders == CallsMax) return false;
                 _senders++;
                 return true;

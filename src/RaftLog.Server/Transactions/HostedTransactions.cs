@@ -33,28 +33,28 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
     }
 
     /// <inheritdoc/>
-    internal override void Follow(MetadataImage image) => Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
+    internal override void ApplyMetadata(MetadataImage image) => Machine.Settings = services.Cluster.Configs.BrokerSettings(image).Transactions;
 
     /// <inheritdoc/>
-    internal override void BeginLeading(in DecisionTime now) => CarryOut(Machine.BeginLeading(shard.Term, now), now);
+    internal override void BeginLeading(in DecisionTime now) => Apply(Machine.BeginLeading(shard.Term, now), now);
 
     /// <inheritdoc/>
-    internal override void FireNextTimer(in DecisionTime now) => CarryOut(Machine.DecideNextTimer(now), now);
+    internal override void FireNextTimer(in DecisionTime now) => Apply(Machine.DecideNextTimer(now), now);
 
     /// <inheritdoc/>
-    internal override void End(ErrorCode error)
+    internal override void Unload(ErrorCode error)
     {
         _hasEnded = true;
-        foreach (var ticket in Machine.TakeWaiting()) ((ShardCall)ticket).Fail(error);
+        foreach (var handle in Machine.DrainPendingRequests()) ((ShardCall)handle).Fail(error);
     }
 
     /// <summary>Passes a producer's request to the state machine and executes the decision.</summary>
-    internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) => CarryOut(Machine.Decide(call, request, now), now);
+    internal void Decide(ShardCall call, TransactionRequest request, in DecisionTime now) => Apply(Machine.Decide(call, request, now), now);
 
     /// <summary>Sends a read-only response once the state it reflects is committed and a quorum has confirmed leadership.</summary>
-    internal void Tell(ShardCall call, object response) => shard.Answer(call, response);
+    internal void Respond(ShardCall call, object response) => shard.Respond(call, response);
 
-    private void CarryOut(TransactionDecision decision, in DecisionTime now)
+    private void Apply(TransactionDecision decision, in DecisionTime now)
     {
         foreach (var record in decision.Records)
         {
@@ -62,25 +62,25 @@ internal sealed class HostedTransactions(CoordinatorShard shard, CoordinatorServ
             shard.Append(key, value, now.UnixMs);
         }
 
-        foreach (var (ticket, response) in decision.Answers) shard.Answer((ShardCall)ticket, response);
+        foreach (var (handle, response) in decision.Responses) shard.Respond((ShardCall)handle, response);
 
         // Send markers only after the decision is committed. Otherwise the next coordinator might not see it, and decide the opposite.
-        foreach (var order in decision.Markers) shard.WhenCommitted(() => _ = CompleteAsync(order));
+        foreach (var write in decision.Markers) shard.WhenCommitted(() => _ = CompleteAsync(write));
     }
 
-    private async Task CompleteAsync(MarkerWriteRequest order)
+    private async Task CompleteAsync(MarkerWriteRequest write)
     {
-        metrics.Ended(order.Cause);
-        if (order.Cause == TransactionEndCause.TimedOut) Log.TimedOut(services.Logger, LoggedId.Of(order.TransactionalId), order.Transaction.TimeoutMs);
-        if (order.Cause == TransactionEndCause.Fenced) Log.Fenced(services.Logger, LoggedId.Of(order.TransactionalId));
-        var delivery = markers.DeliverAsync(order, isWanted: () => !_hasEnded);
+        metrics.Ended(write.Cause);
+        if (write.Cause == TransactionEndCause.TimedOut) Log.TimedOut(services.Logger, LoggedId.Of(write.TransactionalId), write.Transaction.TimeoutMs);
+        if (write.Cause == TransactionEndCause.Fenced) Log.Fenced(services.Logger, LoggedId.Of(write.TransactionalId));
+        var delivery = markers.DeliverAsync(write, isWanted: () => !_hasEnded);
         await ((Task)delivery).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         shard.Post(this, () =>
         {
             // If the delivery threw, this rethrows in the drain loop, which logs the exception and reloads the shard.
             if (!delivery.GetAwaiter().GetResult()) return;
             var now = services.Now;
-            CarryOut(Machine.DecideMarkersWritten(order, now), now);
+            Apply(Machine.DecideMarkersWritten(write, now), now);
         });
     }
 }

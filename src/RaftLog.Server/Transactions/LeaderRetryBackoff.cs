@@ -14,5 +14,5 @@ internal sealed class LeaderRetryBackoff(TimeProvider time)
     /// <summary>The time since the first attempt began.</summary>
     internal TimeSpan Elapsed => time.GetElapsedTime(_started);
 
-    internal Task PauseAsync() => Task.Delay(ExponentialBackoff.Delay(FirstDelay, DelayMax, ++_failures), time);
+    internal Task WaitAsync() => Task.Delay(ExponentialBackoff.Delay(FirstDelay, DelayMax, ++_failures), time);
 }

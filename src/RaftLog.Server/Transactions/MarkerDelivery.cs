@@ -44,24 +44,24 @@ internal sealed class MarkerDelivery
     /// <summary>
     /// Retries until every partition has committed the marker or been deleted. Returns false if <c>isWanted</c> cancels the delivery first.
     /// </summary>
-    internal async Task<bool> DeliverAsync(MarkerWriteRequest order, Func<bool> isWanted)
+    internal async Task<bool> DeliverAsync(MarkerWriteRequest write, Func<bool> isWanted)
     {
-        IEnumerable<TopicPartition> lacking = order.Transaction.Partitions;
-        var isTold = false;
-        for (var attempts = new LeaderRetryBackoff(_time); isWanted(); await attempts.PauseAsync())
+        IEnumerable<TopicPartition> remaining = write.Transaction.Partitions;
+        var hasWarned = false;
+        for (var backoff = new LeaderRetryBackoff(_time); isWanted(); await backoff.WaitAsync())
         {
-            var failures = await AttemptAsync(order, lacking);
+            var failures = await AttemptAsync(write, remaining);
             if (failures.Count == 0)
             {
-                _metrics.Completed(attempts.Elapsed);
+                _metrics.Completed(backoff.Elapsed);
                 return true;
             }
 
             _metrics.MarkersRetried();
-            lacking = failures.SelectMany(static failure => failure.Partitions);
-            if (isTold || attempts.Elapsed < Overdue) continue;
-            isTold = true;
-            Log.MarkersOverdue(_services.Logger, LoggedId.Of(order.TransactionalId), string.Join(", ", lacking.Take(10)), failures[0].Error.ProtocolName());
+            remaining = failures.SelectMany(static failure => failure.Partitions);
+            if (hasWarned || backoff.Elapsed < Overdue) continue;
+            hasWarned = true;
+            Log.MarkersOverdue(_services.Logger, LoggedId.Of(write.TransactionalId), string.Join(", ", remaining.Take(10)), failures[0].Error.ProtocolName());
         }
 
         return false;
@@ -79,10 +79,10 @@ internal sealed class MarkerDelivery
         Array.Find(await Task.WhenAll(row.Partitions.Select(id => AppendAsync(id, row.Marker, row.Kind))), static error => error != ErrorCode.None);
 
     /// <summary>Sends one call to each leader, in parallel.</summary>
-    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerWriteRequest order, IEnumerable<TopicPartition> partitions)
+    private async Task<List<(IEnumerable<TopicPartition> Partitions, ErrorCode Error)>> AttemptAsync(MarkerWriteRequest write, IEnumerable<TopicPartition> partitions)
     {
         var image = _services.Cluster.Image;
-        var kind = order.Transaction.RaisedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
+        var kind = write.Transaction.BumpedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
         var known = new List<(TopicPartition Name, RaftGroupId Id)>();
         var unknown = new List<TopicPartition>();
         foreach (var name in partitions)
@@ -94,8 +94,8 @@ internal sealed class MarkerDelivery
         var calls = new List<(IEnumerable<TopicPartition> Partitions, Task<ErrorCode> Outcome)>();
         foreach (var led in known.GroupBy(partition => _leadership.Of(image, partition.Id).Leader))
         {
-            var row = new MarkerRow(order.Marker, kind, [.. led.Select(static partition => partition.Id)]);
-            calls.Add((led.Select(static partition => partition.Name), _calls.AskAsync(led.Key, row)));
+            var row = new MarkerRow(write.Marker, kind, [.. led.Select(static partition => partition.Id)]);
+            calls.Add((led.Select(static partition => partition.Name), _calls.SubmitAsync(led.Key, row)));
         }
 
         if (unknown.Count > 0) calls.Add((unknown, ConfirmDeletedAsync(unknown)));

@@ -13,7 +13,7 @@ namespace RaftLog.Server.Transactions;
 internal sealed class ProduceVerifier(TransactionService transactions, string transactionalId, bool adds) : ITransactionVerifier
 {
     private readonly Lock _lock = new();
-    private List<TransactionVerification>? _gathered;
+    private List<TransactionVerification>? _pending;
     private bool _isPosted;
 
     /// <inheritdoc/>
@@ -26,25 +26,25 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
         {
             if (!_isPosted)
             {
-                (_gathered ??= []).Add(verification);
+                (_pending ??= []).Add(verification);
                 return;
             }
         }
 
-        _ = AskAsync([verification]);
+        _ = VerifyAsync([verification]);
     }
 
     /// <summary>Sends the collected verifications. Called once, after all of the request's batches have been posted.</summary>
     internal void Posted()
     {
         lock (_lock) _isPosted = true;
-        if (_gathered is null) return;
-        foreach (var ofProducer in _gathered.GroupBy(static asked => (asked.ProducerId, asked.ProducerEpoch))) _ = AskAsync([.. ofProducer]);
+        if (_pending is null) return;
+        foreach (var ofProducer in _pending.GroupBy(static requested => (requested.ProducerId, requested.ProducerEpoch))) _ = VerifyAsync([.. ofProducer]);
     }
 
-    private async Task AskAsync(List<TransactionVerification> asked)
+    private async Task VerifyAsync(List<TransactionVerification> requested)
     {
-        var error = await transactions.JoinAsync(transactionalId, asked[0].ProducerId, asked[0].ProducerEpoch, asked.ConvertAll(static one => one.Partition), adds);
+        var error = await transactions.JoinAsync(transactionalId, requested[0].ProducerId, requested[0].ProducerEpoch, requested.ConvertAll(static one => one.Partition), adds);
         var status = error switch
         {
             ErrorCode.None => ProduceStatus.Ok,
@@ -53,6 +53,6 @@ internal sealed class ProduceVerifier(TransactionService transactions, string tr
             ErrorCode.InvalidProducerIdMapping => ProduceStatus.InvalidProducerIdMapping,
             _ => ProduceStatus.Unverified,
         };
-        foreach (var verification in asked) verification.Complete(status);
+        foreach (var verification in requested) verification.Complete(status);
     }
 }

@@ -17,7 +17,7 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
     /// </summary>
     internal Task<TransactionResponse> DecideAsync(TransactionRequest request)
     {
-        var call = new Call<TransactionResponse>((hosted, self, now) => hosted.Decide(self, request, now), TransactionResponse.Refused);
+        var call = new Call<TransactionResponse>((hosted, self, now) => hosted.Decide(self, request, now), TransactionResponse.Rejected);
         Post(request.TransactionalId, call);
         return call.Task;
     }
@@ -32,19 +32,19 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
 
     /// <summary>Returns the transactional ids and committed states of each shard that this broker leads.</summary>
     internal Task<(List<(string TransactionalId, StoredTransaction Stored)>? Ids, ErrorCode Error)[]> ListAsync() =>
-        AskAllAsync(static () => Reading(static machine => machine.All.ToList()));
+        QueryAllShardsAsync(static () => Reading(static machine => machine.All.ToList()));
 
     /// <summary>Samples the shards for metrics. Skips the quorum check, which would wake quiesced partitions.</summary>
     internal Task<TransactionSample[]> SampleAsync() =>
-        AskAllAsync(static () => new Call<TransactionSample>(static (hosted, self, now) => self.Answer(SampleOf(hosted.Machine, now.UnixMs)), static _ => default));
+        QueryAllShardsAsync(static () => new Call<TransactionSample>(static (hosted, self, now) => self.Respond(SampleOf(hosted.Machine, now.UnixMs)), static _ => default));
 
     private static TransactionSample SampleOf(TransactionMachine machine, long nowMs) =>
         new(machine.Count, machine.Open.Count, machine.Open.Select(open => nowMs - open.StartedMs).Append(0).Max());
 
     private static Call<(T? Value, ErrorCode Error)> Reading<T>(Func<TransactionMachine, T?> read) where T : class =>
-        new((hosted, self, _) => hosted.Tell(self, (read(hosted.Machine), ErrorCode.None)), static error => (null, error));
+        new((hosted, self, _) => hosted.Respond(self, (read(hosted.Machine), ErrorCode.None)), static error => (null, error));
 
-    private Task<T[]> AskAllAsync<T>(Func<Call<T>> newCall) => Task.WhenAll(Led.Select(shard =>
+    private Task<T[]> QueryAllShardsAsync<T>(Func<Call<T>> newCall) => Task.WhenAll(LeaderShards.Select(shard =>
     {
         var call = newCall();
         shard.Post(call);
@@ -59,7 +59,7 @@ internal sealed class TransactionCoordinator(CoordinatorServices services, Marke
 
         internal override void Serve(HostedMachine machine, in DecisionTime now) => serve((HostedTransactions)machine, this, now);
 
-        internal override void Answer(object response) => _completion.TrySetResult((T)response);
+        internal override void Respond(object response) => _completion.TrySetResult((T)response);
 
         internal override void Fail(ErrorCode error) => _completion.TrySetResult(failed(error));
     }

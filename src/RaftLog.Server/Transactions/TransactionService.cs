@@ -31,7 +31,7 @@ internal sealed class TransactionService : IDisposable
     {
         (_services, _time) = (services, time);
         _leadership = new Leadership(services.Cluster, services.Partitions);
-        _joins = new BatchedCalls<JoinRow>(services.Cluster.SelfId, peers, time, JoinHereAsync);
+        _joins = new BatchedCalls<JoinRow>(services.Cluster.SelfId, peers, time, JoinLocallyAsync);
         Markers = new MarkerDelivery(services, groups, peers, time, metrics);
         Coordinator = new TransactionCoordinator(services, Markers, metrics);
         metrics.ReadFrom(Coordinator.SampleAsync);
@@ -41,7 +41,7 @@ internal sealed class TransactionService : IDisposable
     /// False until the cluster's format level supports transactions. Until then requests get TRANSACTIONAL_ID_AUTHORIZATION_FAILED, the only error
     /// that every client treats as fatal and displays.
     /// </summary>
-    internal bool IsOffered => _services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel;
+    internal bool IsEnabled => _services.Cluster.Image.FormatLevel >= ClusterFeatures.TransactionsLevel;
 
     internal TransactionCoordinator Coordinator { get; }
 
@@ -61,11 +61,11 @@ internal sealed class TransactionService : IDisposable
     /// <returns>
     /// None if the partitions are durably part of the transaction; TRANSACTION_ABORTABLE if they are not; INVALID_PRODUCER_EPOCH or
     /// INVALID_PRODUCER_ID_MAPPING if the producer does not own the transactional id; COORDINATOR_NOT_AVAILABLE for any transient failure. See also
-    /// <see cref="IsOffered"/>.
+    /// <see cref="IsEnabled"/>.
     /// </returns>
     internal async Task<ErrorCode> JoinAsync(string transactionalId, long producerId, short producerEpoch, IReadOnlyList<TopicPartition> partitions, bool adds)
     {
-        if (!IsOffered) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!IsEnabled) return ErrorCode.TransactionalIdAuthorizationFailed;
         if (!TransactionRecordCodec.IsUsableId(transactionalId)) return ErrorCode.InvalidProducerIdMapping;
         var image = _services.Cluster.Image;
         var groups = new List<RaftGroupId>(partitions.Count);
@@ -76,10 +76,10 @@ internal sealed class TransactionService : IDisposable
         }
 
         var row = new JoinRow(transactionalId, new ProducerIdentity(producerId, producerEpoch), adds, groups);
-        for (var attempts = new LeaderRetryBackoff(_time); attempts.Elapsed < JoinTimeout; await attempts.PauseAsync())
+        for (var backoff = new LeaderRetryBackoff(_time); backoff.Elapsed < JoinTimeout; await backoff.WaitAsync())
         {
-            if (!Coordinator.TryLocate(transactionalId, out var home)) break;
-            var error = await _joins.AskAsync(_leadership.Of(_services.Cluster.Image, home).Leader, row);
+            if (!Coordinator.TryLocate(transactionalId, out var coordinatorPartition)) break;
+            var error = await _joins.SubmitAsync(_leadership.Of(_services.Cluster.Image, coordinatorPartition).Leader, row);
             if (error == ErrorCode.ProducerFenced) return ErrorCode.InvalidProducerEpoch;
             if (error is ErrorCode.None or ErrorCode.TransactionAbortable or ErrorCode.InvalidProducerIdMapping) return error;
         }
@@ -94,7 +94,7 @@ internal sealed class TransactionService : IDisposable
     /// Transactions store partitions by name. The coordinator must know the topic ids first, or it might send markers to deleted topics with the same
     /// names.
     /// </summary>
-    private async Task<ErrorCode> JoinHereAsync(JoinRow row)
+    private async Task<ErrorCode> JoinLocallyAsync(JoinRow row)
     {
         var image = _services.Cluster.Image;
         var names = new List<TopicPartition>(row.Partitions.Count);

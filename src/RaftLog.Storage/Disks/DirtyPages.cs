@@ -12,7 +12,7 @@ internal sealed class DirtyPages(string path = "/proc/vmstat")
     /// True once the background writeback threshold is reached. Linux throttles writers only halfway between that threshold and the dirty limit, so
     /// polling several times a second gives enough warning. Never waits for a disk.
     /// </summary>
-    public bool AreMany() => TryRead(path, out var waiting, out var limit) && waiting >= limit;
+    public bool IsAboveThreshold() => TryRead(path, out var waiting, out var limit) && waiting >= limit;
 
     /// <summary>Reads the number of dirty and writeback pages, and the background threshold. Returns false if the counters are unavailable.</summary>
     internal static bool TryRead(string path, out long waiting, out long limit)

@@ -15,7 +15,7 @@ public static class DiskPath
         {
             var slash = path.IndexOf('/', start);
             var part = path.AsSpan(start, (slash < 0 ? path.Length : slash) - start);
-            if (part.IsEmpty || part is "." or ".." || HasForbiddenCharacter(part)) throw Refused(path);
+            if (part.IsEmpty || part is "." or ".." || HasForbiddenCharacter(part)) throw InvalidPath(path);
             if (slash < 0) return path;
             start = slash + 1;
         }
@@ -52,6 +52,6 @@ public static class DiskPath
         return false;
     }
 
-    private static DiskException Refused(string path) =>
+    private static DiskException InvalidPath(string path) =>
         new(DiskFailure.Access, path, "not a path below the data directory's root");
 }

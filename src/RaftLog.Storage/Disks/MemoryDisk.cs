@@ -46,12 +46,12 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
         lock (_gate)
         {
             RequirePower(path);
-            if (_directories.Contains(path)) throw Refused(path, "is a folder");
+            if (_directories.Contains(path)) throw AccessError(path, "is a folder");
             var exists = _files.TryGetValue(path, out var file);
-            if (exists && mode == DiskOpenMode.CreateNew) throw Refused(path, "already exists");
+            if (exists && mode == DiskOpenMode.CreateNew) throw AccessError(path, "already exists");
             if (file is null)
             {
-                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite) throw Refused(path, "no such file");
+                if (mode is DiskOpenMode.Read or DiskOpenMode.ReadWrite) throw AccessError(path, "no such file");
                 RequireParent(path);
                 _files.Add(path, file = new MemoryFile(_budget, canLosePower));
             }
@@ -91,7 +91,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
             RequirePower(directory);
             for (var at = directory; at.Length > 0; at = DiskPath.DirectoryOf(at))
             {
-                if (_files.ContainsKey(at)) throw Refused(at, "is a file");
+                if (_files.ContainsKey(at)) throw AccessError(at, "is a file");
                 if (!_directories.Add(at)) return;
             }
         }
@@ -147,7 +147,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
         lock (_gate)
         {
             RequirePower(directory);
-            if (!_directories.Contains(directory)) throw Refused(directory, "no such folder");
+            if (!_directories.Contains(directory)) throw AccessError(directory, "no such folder");
         }
     }
 
@@ -169,7 +169,7 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
         if (_isOff) throw new DiskException(DiskFailure.Io, path, "the memory disk is powered off");
     }
 
-    private static DiskException Refused(string path, string why) => new(DiskFailure.Access, path, why);
+    private static DiskException AccessError(string path, string reason) => new(DiskFailure.Access, path, reason);
 
     private static string[] Children(IEnumerable<string> paths, string directory) =>
         [.. paths
@@ -179,13 +179,13 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
 
     private void RequireParent(string path)
     {
-        if (!_directories.Contains(DiskPath.DirectoryOf(path))) throw Refused(path, "no such folder");
+        if (!_directories.Contains(DiskPath.DirectoryOf(path))) throw AccessError(path, "no such folder");
     }
 
     private void RenameFile(string from, string to)
     {
-        if (_directories.Contains(to)) throw Refused(to, "is a folder");
-        if (!_files.TryGetValue(from, out var file)) throw Refused(from, "no such file or folder");
+        if (_directories.Contains(to)) throw AccessError(to, "is a folder");
+        if (!_files.TryGetValue(from, out var file)) throw AccessError(from, "no such file or folder");
         if (from == to) return;
         _files.Remove(from);
         if (_files.Remove(to, out var replaced)) replaced.ReleaseReference();
@@ -195,8 +195,8 @@ public sealed class MemoryDisk(long capacityBytes = long.MaxValue, bool canLoseP
     private void RenameDirectory(string from, string to)
     {
         var prefix = from + "/";
-        if (_files.ContainsKey(to) || _directories.Contains(to)) throw Refused(to, "already exists");
-        if (to.StartsWith(prefix, StringComparison.Ordinal)) throw Refused(to, "lies inside the folder to be renamed");
+        if (_files.ContainsKey(to) || _directories.Contains(to)) throw AccessError(to, "already exists");
+        if (to.StartsWith(prefix, StringComparison.Ordinal)) throw AccessError(to, "lies inside the folder to be renamed");
         foreach (var name in _directories.Where(name => IsWithin(name, from, prefix)).ToArray())
         {
             _directories.Remove(name);

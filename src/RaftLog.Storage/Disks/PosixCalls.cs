@@ -22,19 +22,19 @@ internal static partial class PosixCalls
     public static int OpenDirectoryFlags => OperatingSystem.IsMacOS() ? OpenCloseOnExecMac : OpenCloseOnExecLinux;
 
     /// <summary>fdatasync.</summary>
-    public static int FDataSync(SafeFileHandle file) => Uninterrupted(file, FDataSyncOnce);
+    public static int FDataSync(SafeFileHandle file) => RetryOnEintr(file, FDataSyncOnce);
 
     /// <summary>fsync.</summary>
-    public static int FSync(SafeFileHandle file) => Uninterrupted(file, FSyncOnce);
+    public static int FSync(SafeFileHandle file) => RetryOnEintr(file, FSyncOnce);
 
     /// <summary>syncfs.</summary>
-    public static int SyncFs(SafeFileHandle file) => Uninterrupted(file, SyncFsOnce);
+    public static int SyncFs(SafeFileHandle file) => RetryOnEintr(file, SyncFsOnce);
 
     /// <summary>flock.</summary>
-    public static int FLock(SafeFileHandle file, int operation) => Uninterrupted((file, operation), static call => FLockOnce(call.file, call.operation));
+    public static int FLock(SafeFileHandle file, int operation) => RetryOnEintr((file, operation), static call => FLockOnce(call.file, call.operation));
 
     /// <summary>open.</summary>
-    public static int Open(string path, int flags) => Uninterrupted((path, flags), static call => OpenOnce(call.path, call.flags));
+    public static int Open(string path, int flags) => RetryOnEintr((path, flags), static call => OpenOnce(call.path, call.flags));
 
     /// <summary>statx, which never fails with EINTR.</summary>
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
@@ -49,7 +49,7 @@ internal static partial class PosixCalls
     public static partial int Rename(string from, string to);
 
     /// <summary>Retries a system call on EINTR, which is not a real failure. It occurs on network and user-space file systems.</summary>
-    internal static int Uninterrupted<T>(T argument, Func<T, int> call)
+    internal static int RetryOnEintr<T>(T argument, Func<T, int> call)
     {
         while (true)
         {

@@ -19,7 +19,7 @@ public sealed class PosixDisk : IDisk
     public PosixDisk(string root)
     {
         _root = Path.GetFullPath(root);
-        Guarded(_root, () => CreatePrivateDirectory(_root));
+        WrapErrors(_root, () => CreatePrivateDirectory(_root));
     }
 
     /// <summary>The root's absolute path, for messages.</summary>
@@ -38,7 +38,7 @@ public sealed class PosixDisk : IDisk
             _ => throw new ArgumentOutOfRangeException(nameof(mode)),
         };
         SafeFileHandle OpenHandle() => File.OpenHandle(full, fileMode, access, Sharing);
-        return new PosixDiskFile(Guarded(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()), full);
+        return new PosixDiskFile(WrapErrors(full, () => OperatingSystem.IsWindows() ? WindowsFiles.Open(OpenHandle) : OpenHandle()), full);
     }
 
     /// <inheritdoc/>
@@ -54,7 +54,7 @@ public sealed class PosixDisk : IDisk
     public void CreateDirectory(string directory)
     {
         var full = FullDirectory(directory);
-        Guarded(full, () => CreatePrivateDirectory(full));
+        WrapErrors(full, () => CreatePrivateDirectory(full));
     }
 
     /// <summary>Uses mode 0700, because the data includes records and SCRAM keys. An existing directory keeps its mode.</summary>
@@ -68,7 +68,7 @@ public sealed class PosixDisk : IDisk
         var (source, target) = (FullPath(from), FullPath(to));
         if (OperatingSystem.IsWindows())
         {
-            Guarded(source, () =>
+            WrapErrors(source, () =>
             {
                 WindowsFiles.Rename(source, target);
                 return true;
@@ -159,7 +159,7 @@ public sealed class PosixDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public DiskSpace GetSpace() => Guarded(_root, () =>
+    public DiskSpace GetSpace() => WrapErrors(_root, () =>
     {
         // On Unix any path will do: DriveInfo asks statvfs about the path itself.
         var drive = new DriveInfo(OperatingSystem.IsWindows() ? Path.GetPathRoot(_root)! : _root);
@@ -217,7 +217,7 @@ public sealed class PosixDisk : IDisk
         }
     }
 
-    private static T Guarded<T>(string path, Func<T> action)
+    private static T WrapErrors<T>(string path, Func<T> action)
     {
         try
         {

@@ -12,8 +12,8 @@ internal static class WindowsFiles
     /// <summary>Equals <c>SegmentNames.TemporarySuffix</c>, so that log recovery deletes such files after a crash.</summary>
     private const string AsideSuffix = ".tmp";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(5);
 
     private static int _asides;
 
@@ -22,14 +22,14 @@ internal static class WindowsFiles
     {
         if (Directory.Exists(source))
         {
-            Patiently(AccessDenied, () => Directory.Move(source, target));
+            Retry(AccessDenied, () => Directory.Move(source, target));
             return;
         }
 
         if (TryReplace(source, target)) return;
         try
         {
-            Patiently(SharingViolation, () => File.Move(source, target, overwrite: true));
+            Retry(SharingViolation, () => File.Move(source, target, overwrite: true));
         }
         catch (UnauthorizedAccessException) when (File.Exists(target))
         {
@@ -47,15 +47,15 @@ internal static class WindowsFiles
         var aside = MoveAside(target);
         try
         {
-            Patiently(AccessDenied, () => File.Move(source, target));
+            Retry(AccessDenied, () => File.Move(source, target));
         }
         catch
         {
-            IfPossible(() => File.Move(aside, target));
+            RunBestEffort(() => File.Move(aside, target));
             throw;
         }
 
-        IfPossible(() => File.Delete(aside));
+        RunBestEffort(() => File.Delete(aside));
     }
 
     /// <summary>Deletes a file if it exists. The name is reusable on return, even if the file is still open.</summary>
@@ -67,7 +67,7 @@ internal static class WindowsFiles
     {
         if (!File.Exists(path)) return;
         var aside = IsAside(path) ? path : MoveAside(path);
-        IfPossible(() => File.Delete(aside));
+        RunBestEffort(() => File.Delete(aside));
     }
 
     /// <summary>
@@ -86,7 +86,7 @@ internal static class WindowsFiles
     public static T Open<T>(Func<T> open)
     {
         T? opened = default;
-        Patiently(SharingViolation, () => opened = open());
+        Retry(SharingViolation, () => opened = open());
         return opened!; // set unless open threw
     }
 
@@ -95,28 +95,28 @@ internal static class WindowsFiles
         string aside;
         do aside = $"{path}.{Interlocked.Increment(ref _asides)}{AsideSuffix}";
         while (File.Exists(aside)); // skip leftovers that an earlier run could not delete
-        Patiently(AccessDenied, () => File.Move(path, aside));
+        Retry(AccessDenied, () => File.Move(path, aside));
         return aside;
     }
 
     private static bool TryReplace(string source, string target)
     {
-        var giveUp = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var deadline = Environment.TickCount64 + (long)RetryTimeout.TotalMilliseconds;
         while (!WindowsCalls.TryReplace(source, target, out var error))
         {
-            if (error is not (AccessDenied or SharingViolation) || Environment.TickCount64 >= giveUp) return false;
-            Thread.Sleep(Pause);
+            if (error is not (AccessDenied or SharingViolation) || Environment.TickCount64 >= deadline) return false;
+            Thread.Sleep(RetryBackoff);
         }
 
         return true;
     }
 
     /// <summary>Runs a best-effort cleanup. Errors are ignored, because the caller's outcome is already decided.</summary>
-    private static void IfPossible(Action action)
+    private static void RunBestEffort(Action action)
     {
         try
         {
-            Patiently(AccessDenied, action);
+            Retry(AccessDenied, action);
         }
         catch (Exception e) when (DiskErrors.IsDiskError(e))
         {
@@ -124,9 +124,9 @@ internal static class WindowsFiles
         }
     }
 
-    private static void Patiently(int refusal, Action action)
+    private static void Retry(int retriableError, Action action)
     {
-        var giveUp = Environment.TickCount64 + (long)Patience.TotalMilliseconds;
+        var deadline = Environment.TickCount64 + (long)RetryTimeout.TotalMilliseconds;
         while (true)
         {
             try
@@ -134,12 +134,12 @@ internal static class WindowsFiles
                 action();
                 return;
             }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException && IsRefusal(e.HResult, refusal) && Environment.TickCount64 < giveUp)
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException && IsRetriable(e.HResult, retriableError) && Environment.TickCount64 < deadline)
             {
-                Thread.Sleep(Pause);
+                Thread.Sleep(RetryBackoff);
             }
         }
     }
 
-    private static bool IsRefusal(int hresult, int refusal) => (hresult & 0xFFFF) is var error && (error == SharingViolation || error == refusal);
+    private static bool IsRetriable(int hresult, int retriableError) => (hresult & 0xFFFF) is var error && (error == SharingViolation || error == retriableError);
 }

@@ -39,7 +39,7 @@ public sealed class DirectoryInspection(IDisk disk)
             if (AtomicFile.TryRead(disk, path, NodeMeta.BytesMax) is not { } content) return [new Finding(path, null, "the file is missing")];
             if (NodeMeta.TryReadFormat(content) > NodeMeta.CurrentFormat) return [new Finding(path, null, "it was written by a later release")];
             if (NodeMeta.TryDecode(content, out var problem) is not { } meta) return [new Finding(path, null, problem)];
-            if (!meta.IsComplete) return [new Finding(path, null, "initialization of the directory was interrupted", IsDamage: false)];
+            if (!meta.IsComplete) return [new Finding(path, null, "initialization of the directory was interrupted", IsCorruption: false)];
             path = StateJournal.Path;
             var lost = JournalRecovery.Run(disk, path, meta.NodeUuid).States.Where(state => IsExpected(state.Value) && !_seen.Contains(state.Key));
             return [.. lost.Select(static state => new Finding(StateJournal.Path, null, $"the log of group {state.Key} had entries, but all of its segments are missing"))];

@@ -22,7 +22,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
     /// <summary>The log's group, from the first valid segment header; null if there is none.</summary>
     internal RaftGroupId? Group { get; private set; }
 
-    private LogIndex Promised => Group is { } group && checkpoint.TryGet(group, out var promise) ? promise.SyncedIndex : LogIndex.Zero;
+    private LogIndex CheckpointedIndex => Group is { } group && checkpoint.TryGet(group, out var synced) ? synced.SyncedIndex : LogIndex.Zero;
 
     internal LogSummary Run()
     {
@@ -32,11 +32,11 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
 
         // Missing segments are expected until recovery has completed a pending reset or swap.
         var isChanging = Named(SegmentNames.ResetSuffix).Count + Named(SegmentNames.SwapSuffix).Count > 0;
-        if (isChanging) _findings.Add(new Finding(folder, null, "a segment replacement was interrupted; the broker completes it at startup", IsDamage: false));
+        if (isChanging) _findings.Add(new Finding(folder, null, "a segment replacement was interrupted; the broker completes it at startup", IsCorruption: false));
         for (var i = 0; i < segments.Count && !_isStopped; i++)
         {
             if (isChanging) _before = null;
-            Guarded(PathOf(segments[i], SegmentNames.LogSuffix), path => ReadSegment(path, segments[i], isLast: i == segments.Count - 1));
+            ReadOrReport(PathOf(segments[i], SegmentNames.LogSuffix), path => ReadSegment(path, segments[i], isLast: i == segments.Count - 1));
         }
 
         if (!isChanging && !_isStopped) CheckEnds(segments, snapshots, hasSideFiles: snapshots.Count + Named(SegmentNames.IndexSuffix).Count > 0);
@@ -45,7 +45,7 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
 
     private string PathOf(LogIndex firstIndex, string suffix) => $"{folder}/{SegmentNames.Of(firstIndex, suffix)}";
 
-    private void Guarded(string path, Action<string> read)
+    private void ReadOrReport(string path, Action<string> read)
     {
         try
         {
@@ -66,21 +66,21 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
         Group ??= SegmentHeader.TryReadGroup(file);
         if (SegmentHeader.TryRead(file, Group ?? default, out _, out var problem) is not { } header)
         {
-            var wasBeingMade = isLast && Promised < firstIndex && TornTailScan.IsBlank(file, SegmentHeader.Length, length);
-            _findings.Add(new Finding(path, 0, wasBeingMade ? "creation of the segment was interrupted; the broker deletes it at startup" : problem, IsDamage: !wasBeingMade));
-            if (!wasBeingMade) _before = null;
+            var isUnfinished = isLast && CheckpointedIndex < firstIndex && TornTailScan.IsBlank(file, SegmentHeader.Length, length);
+            _findings.Add(new Finding(path, 0, isUnfinished ? "creation of the segment was interrupted; the broker deletes it at startup" : problem, IsCorruption: !isUnfinished));
+            if (!isUnfinished) _before = null;
             return;
         }
 
-        if (ProblemWithPlace(header, firstIndex) is { } misplaced) _findings.Add(new Finding(path, 0, misplaced));
+        if (FindContinuityProblem(header, firstIndex) is { } misplaced) _findings.Add(new Finding(path, 0, misplaced));
         var end = ReadEntries(path, file, header, length, isLast);
         _before = end is { } place ? (place, header.Rewrite is not null) : null;
         if (_isStopped || end is not { } reached) return;
-        if (header.Rewrite is { } mark && mark.Bytes == length && mark.NextIndex != reached.Index) Lacks(path, reached, mark.NextIndex - 1);
-        else if (isLast && Indexed(header) >= reached.Index && Indexed(header) > Promised) Lacks(path, reached, Indexed(header));
+        if (header.Rewrite is { } mark && mark.Bytes == length && mark.NextIndex != reached.Index) ReportMissingEntries(path, reached, mark.NextIndex - 1);
+        else if (isLast && Indexed(header) >= reached.Index && Indexed(header) > CheckpointedIndex) ReportMissingEntries(path, reached, Indexed(header));
     }
 
-    private string? ProblemWithPlace(SegmentHeader header, LogIndex firstIndex)
+    private string? FindContinuityProblem(SegmentHeader header, LogIndex firstIndex)
     {
         if (header.FirstIndex != firstIndex) return $"the segment begins at index {header.FirstIndex}, which does not match its file name";
         if (_before is not var (end, isRewritten) || header.FollowsLostEnd) return null;
@@ -111,29 +111,29 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
             if (isLast && TornTailScan.IsBlank(file, bad.Position, length)) return bad;
             if (isLast && !WasSynced(file, header, reader, bad, length))
             {
-                _findings.Add(new Finding(path, bad.Position, "torn write with no evidence of an fsync; the broker truncates it at startup", IsDamage: false));
+                _findings.Add(new Finding(path, bad.Position, "torn write with no evidence of an fsync; the broker truncates it at startup", IsCorruption: false));
                 return bad;
             }
 
-            var behind = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
-            var lost = behind is not { } next ? $"; the rest of the segment, starting at offset {bad.Offset}, cannot be read"
+            var nextIntact = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, header.ChainSeed, length, known: null);
+            var lost = nextIntact is not { } next ? $"; the rest of the segment, starting at offset {bad.Offset}, cannot be read"
                 : next.Offset > bad.Offset ? $"; offsets {bad.Offset} to {next.Offset - 1} cannot be read"
                 : "";
             _findings.Add(new Finding(path, bad.Position, $"entry {bad.Index}: {reader.Problem}{lost}"));
-            if (behind is null) return null;
-            (at, term) = (behind.Value, reader.LastTerm);
+            if (nextIntact is null) return null;
+            (at, term) = (nextIntact.Value, reader.LastTerm);
         }
     }
 
     private bool WasSynced(IDiskFile file, SegmentHeader header, SegmentReader reader, in SparseRow bad, long length) =>
-        reader.IsUnsupported || reader.HasUnreadable || Promised >= bad.Index || Indexed(header) >= bad.Index
-        || TornTailScan.FindProof(file, bad, reader.LastTerm, header.ChainSeed, length) is not null;
+        reader.IsUnsupported || reader.HasUnreadable || CheckpointedIndex >= bad.Index || Indexed(header) >= bad.Index
+        || TornTailScan.FindFsyncEvidence(file, bad, reader.LastTerm, header.ChainSeed, length) is not null;
 
     /// <summary>Returns the last log index covered by a segment's index file. Those entries were synced before the file was written.</summary>
     private LogIndex Indexed(SegmentHeader header) =>
         IndexFile.TryLoad(disk, PathOf(header.FirstIndex, SegmentNames.IndexSuffix), header.FirstIndex, header.ChainSeed)?.LastIndex ?? LogIndex.Zero;
 
-    private void Lacks(string path, in SparseRow end, LogIndex lastIndex)
+    private void ReportMissingEntries(string path, in SparseRow end, LogIndex lastIndex)
     {
         _findings.Add(new Finding(path, end.Position, $"the entries end at index {end.Index - 1}, but had been fsynced up to {lastIndex}"));
         _before = null;
@@ -144,12 +144,12 @@ internal sealed class LogInspection(IDisk disk, string folder, PayloadPool pool,
     {
         if (segments.Count == 0 && hasSideFiles) _findings.Add(new Finding(folder, null, "the folder has index or snapshot files but no segment file"));
         if (segments.Count == 0 || Group is not { } group) return;
-        if (_before is var (end, _) && Promised >= end.Index) Lacks(PathOf(segments[^1], SegmentNames.LogSuffix), end, Promised);
+        if (_before is var (end, _) && CheckpointedIndex >= end.Index) ReportMissingEntries(PathOf(segments[^1], SegmentNames.LogSuffix), end, CheckpointedIndex);
         List<LogIndex> starts = [.. snapshots.Intersect(segments)];
         if (segments[0].Value > 1 && starts.Count == 0) _findings.Add(new Finding(PathOf(segments[0], SegmentNames.SnapshotSuffix), null, "the snapshot that the log begins with is missing"));
         foreach (var start in starts)
         {
-            Guarded(PathOf(start, SegmentNames.SnapshotSuffix), path =>
+            ReadOrReport(PathOf(start, SegmentNames.SnapshotSuffix), path =>
             {
                 if (LogSnapshot.TryDecode(WholeFile.TryRead(disk, path), group, out var problem) is null) _findings.Add(new Finding(path, null, problem));
             });

@@ -12,7 +12,7 @@ internal sealed class BackgroundSync(LogWriter writer, Lock flushGate) : IFlusha
         SyncPoint? point;
         lock (flushGate) point = writer.BeginSync();
         if (point is null) return false;
-        writer.SyncBeside(point);
+        writer.SyncInBackground(point);
         lock (flushGate) writer.EndSync(point);
         return writer.BackgroundSyncIsDue;
     }

@@ -31,7 +31,7 @@ internal static class BatchFields
     public static bool IsEmpty(ReadOnlySpan<byte> batch) => BinaryPrimitives.ReadInt32BigEndian(batch[57..]) == 0;
 
     /// <summary>Compares the fields outside the batch's CRC, and the record span, with the entry header. Returns the mismatch, or null.</summary>
-    public static string? Disagreement(in EntryHeader header, ReadOnlySpan<byte> batch)
+    public static string? FindMismatch(in EntryHeader header, ReadOnlySpan<byte> batch)
     {
         if (batch.Length < HeaderLength) return "the batch is shorter than a batch header";
         if (BaseOffset(batch) != header.BaseOffset.Value) return "the batch's base offset differs from the header";
@@ -47,7 +47,7 @@ internal static class BatchFields
     }
 
     /// <summary>True if a data entry's batch matches the entry's base offset, term and record span. Asserted before writing.</summary>
-    public static bool Agrees(in LogEntry entry, ReadOnlySpan<byte> payload)
+    public static bool MatchesEntry(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
         if (payload.Length < HeaderLength) return false;
         var header = new EntryHeader
@@ -57,7 +57,7 @@ internal static class BatchFields
             RecordSpan = entry.RecordSpan,
             PayloadCrc = Crc(payload),
         };
-        return Disagreement(header, payload) is null;
+        return FindMismatch(header, payload) is null;
     }
 
     /// <summary>True when the batch's own CRC matches the bytes it covers.</summary>

@@ -15,23 +15,23 @@ internal static class BlockwiseRead
     /// <param name="file">The file.</param>
     /// <param name="buffer">The destination.</param>
     /// <param name="position">The file position to read from.</param>
-    /// <param name="isWhole">False if any block was unreadable.</param>
-    public static int Read(IDiskFile file, Span<byte> buffer, long position, out bool isWhole)
+    /// <param name="isComplete">False if any block was unreadable.</param>
+    public static int Read(IDiskFile file, Span<byte> buffer, long position, out bool isComplete)
     {
-        isWhole = true;
+        isComplete = true;
         try
         {
             return file.Read(buffer, position);
         }
         catch (DiskException exception) when (exception.Failure == DiskFailure.Io)
         {
-            return ReadBlocks(file, buffer[..(int)Math.Clamp(file.Length - position, 0, buffer.Length)], position, out isWhole);
+            return ReadBlocks(file, buffer[..(int)Math.Clamp(file.Length - position, 0, buffer.Length)], position, out isComplete);
         }
     }
 
-    private static int ReadBlocks(IDiskFile file, Span<byte> buffer, long position, out bool isWhole)
+    private static int ReadBlocks(IDiskFile file, Span<byte> buffer, long position, out bool isComplete)
     {
-        isWhole = true;
+        isComplete = true;
         var total = 0;
         while (total < buffer.Length)
         {
@@ -46,7 +46,7 @@ internal static class BlockwiseRead
             catch (DiskException exception) when (exception.Failure == DiskFailure.Io)
             {
                 block.Clear();
-                isWhole = false;
+                isComplete = false;
                 total += block.Length;
             }
         }

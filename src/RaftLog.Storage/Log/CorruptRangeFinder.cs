@@ -16,31 +16,31 @@ internal sealed class CorruptRangeFinder(SegmentFiles files, PayloadPool pool)
     public (LogCorruption Damage, SparseRow? Behind) Examine(Segment segment, IDiskFile file, SegmentReader reader, in SparseRow? known, in SparseRow end)
     {
         var bad = reader.HasEntry ? reader.Row : reader.Following;
-        var behind = reader.HasEntry ? reader.Following
+        var nextIntact = reader.HasEntry ? reader.Following
             : bad.Position >= end.Position ? null
             : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, end.Position, known ?? end);
-        if (behind?.Position >= end.Position || behind?.Index > end.Index) behind = null; // those entries await truncation
-        var next = behind ?? end;
+        if (nextIntact?.Position >= end.Position || nextIntact?.Index > end.Index) nextIntact = null; // those entries await truncation
+        var next = nextIntact ?? end;
         var problem = reader.Problem.Length > 0 ? reader.Problem : "the segment is truncated";
-        var damage = new LogCorruption(CorruptionKind.BadEntry, files.LogPath(segment), bad.Position, bad.Index, problem)
+        var corruption = new LogCorruption(CorruptionKind.BadEntry, files.LogPath(segment), bad.Position, bad.Index, problem)
         {
             NextIndex = next.Index,
             Offset = bad.Offset,
             EndOffset = Offset.Max(next.Offset, bad.Offset),
             MayHideConfiguration = MayHideConfiguration(reader, file, bad, next),
         };
-        return (damage, behind);
+        return (corruption, nextIntact);
     }
 
     /// <summary>
     /// True if the corrupt range may contain a configuration entry. An intact header gives the entry's kind. With a corrupt header, a single entry is
     /// ruled out only if its payload is empty or a valid batch.
     /// </summary>
-    public static bool MayHideConfiguration(SegmentReader reader, IDiskFile file, in SparseRow bad, in SparseRow behind)
+    public static bool MayHideConfiguration(SegmentReader reader, IDiskFile file, in SparseRow bad, in SparseRow nextIntact)
     {
         if (reader.HasEntry) return reader.Header.Kind == EntryKind.Configuration;
-        var length = behind.Position - bad.Position - EntryHeader.Length;
-        if (behind.Index != bad.Index + 1 || length > int.MaxValue) return behind.Index > bad.Index;
+        var length = nextIntact.Position - bad.Position - EntryHeader.Length;
+        if (nextIntact.Index != bad.Index + 1 || length > int.MaxValue) return nextIntact.Index > bad.Index;
         if (length <= 0) return false;
         var payload = new byte[length];
         return BlockwiseRead.Read(file, payload, bad.Position + EntryHeader.Length, out _) < length || length < BatchFields.HeaderLength || !BatchFields.CrcMatches(payload);

@@ -28,13 +28,13 @@ public enum CorruptionKind : byte
     UnreadableEnd,
 
     /// <summary>The leader has lost entries that this witness has recorded, or that this replica's compaction relied on.</summary>
-    Overtaken,
+    Diverged,
 
     /// <summary>
     /// The other replicas were compacted while this replica was outside the group or in a backup. It may hold records whose tombstones have been
     /// removed.
     /// </summary>
-    LeftBehind,
+    MissedCompaction,
 
     /// <summary>The oldest segments are gone although no trim removed them, and another replica still has them.</summary>
     MissingStart,

@@ -7,15 +7,15 @@ public enum CorruptionTolerance : byte
     None,
 
     /// <summary>Corrupt ranges, provided that the log's end is intact.</summary>
-    KeepsEnd,
+    KeepTail,
 
     /// <summary>
     /// Also a lost tail, which is truncated. For a replica that can refetch the tail from another replica, and is suspect until then.
     /// </summary>
-    GivesUpEnd,
+    DiscardTail,
 
     /// <summary>
     /// Also a lost tail, which is skipped so that no index or offset is reused. For a replica that has no peer to refetch the tail from.
     /// </summary>
-    GoesOnBehindEnd,
+    ContinueAfterLostTail,
 }

@@ -16,7 +16,7 @@ internal struct EmptyRange(Offset from, Offset endExclusive)
     private Term _term;
 
     /// <summary>Tracks a skipped entry that has no records.</summary>
-    public void Pass(Offset baseOffset, Offset endOffset, Term term)
+    public void Skip(Offset baseOffset, Offset endOffset, Term term)
     {
         var (start, end) = (Offset.Max(baseOffset, from), Offset.Min(endOffset, endExclusive));
         if (start < end) (_start, _end, _term) = (start, end, term);
@@ -25,12 +25,12 @@ internal struct EmptyRange(Offset from, Offset endExclusive)
     /// <summary>
     /// Clears the range when a batch follows. If that batch does not fit, the consumer waits, because some clients mishandle empty batches.
     /// </summary>
-    public void Forget() => _end = _start;
+    public void Clear() => _end = _start;
 
     /// <summary>
     /// Completes a read. The empty batch covers only the last skipped entry, so that its leader epoch is correct for its offsets (KIP-320).
     /// </summary>
-    public readonly LogReadStatus Answer(BatchLease into, int bytesMax, bool atLeastOne)
+    public readonly LogReadStatus CompleteRead(BatchLease into, int bytesMax, bool atLeastOne)
     {
         if (into.Batches.Count > 0) return LogReadStatus.Hit;
         if (_start == _end || (bytesMax < BatchFields.HeaderLength && !atLeastOne)) return LogReadStatus.Empty;

@@ -14,14 +14,14 @@ namespace RaftLog.Storage.Log;
 internal sealed class EntryEncoder : IDisposable
 {
     /// <summary>The maximum number of zero bytes that one write preallocates.</summary>
-    internal const int RoomBytesMax = 64 << 10;
+    internal const int PaddingBytesMax = 64 << 10;
 
     private const int BytesMax = 1 << 20;
     private const int SlabBytesMax = 256 << 10;
     private const int CopyBelowBytes = 16 << 10;
     private const int EntriesMax = 1024;
 
-    private static readonly byte[] Zeros = new byte[RoomBytesMax];
+    private static readonly byte[] Zeros = new byte[PaddingBytesMax];
 
     private readonly Layout _layout = new();
     private byte[] _slab = [];
@@ -55,7 +55,7 @@ internal sealed class EntryEncoder : IDisposable
     {
         Clear();
         var count = Measure(entries, first, out var slabBytes);
-        EnsureRoom(count, slabBytes);
+        EnsureBuffers(count, slabBytes);
         for (var i = 0; i < count; i++)
         {
             var entry = entries[first + i];
@@ -72,11 +72,11 @@ internal sealed class EntryEncoder : IDisposable
         return count;
     }
 
-    /// <summary>Adds zeros after the entries to preallocate file space; at most <see cref="RoomBytesMax"/>.</summary>
-    public void AddRoom(int bytes) => _layout.Add(Zeros.AsMemory(0, bytes));
+    /// <summary>Adds zeros after the entries to preallocate file space; at most <see cref="PaddingBytesMax"/>.</summary>
+    public void AddPadding(int bytes) => _layout.Add(Zeros.AsMemory(0, bytes));
 
-    /// <summary>Removes the zeros that <c>AddRoom</c> added.</summary>
-    public void RemoveRoom() => _layout.RemoveLast();
+    /// <summary>Removes the zeros that <c>AddPadding</c> added.</summary>
+    public void RemovePadding() => _layout.RemoveLast();
 
     public void Dispose()
     {
@@ -114,7 +114,7 @@ internal sealed class EntryEncoder : IDisposable
         (_rowCount, _used, _pieceStart, Bytes) = (0, 0, 0, 0);
     }
 
-    private void EnsureRoom(int rows, int slabBytes)
+    private void EnsureBuffers(int rows, int slabBytes)
     {
         if (_slab.Length < slabBytes)
         {

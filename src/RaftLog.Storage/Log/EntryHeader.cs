@@ -121,7 +121,7 @@ internal readonly struct EntryHeader
     {
         if (Kind != EntryKind.Data)
             return checkCrc && Crc32C.Compute(payload) != PayloadCrc ? "payload CRC mismatch" : null;
-        if (BatchFields.Disagreement(this, payload) is { } problem) return problem;
+        if (BatchFields.FindMismatch(this, payload) is { } problem) return problem;
         return checkCrc && !BatchFields.CrcMatches(payload) ? "batch CRC mismatch" : null;
     }
 

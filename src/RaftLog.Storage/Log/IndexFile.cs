@@ -100,7 +100,7 @@ internal sealed record IndexFile
     {
         if (WholeFile.TryRead(disk, path) is not { } bytes || bytes.Length < HeaderLength) return null;
         ReadOnlySpan<byte> from = bytes;
-        if (!HeaderIsSound(from, firstIndex, chainSeed)) return null;
+        if (!IsHeaderValid(from, firstIndex, chainSeed)) return null;
         if (Crc32C.Compute(from[HeaderLength..]) != BinaryPrimitives.ReadUInt32LittleEndian(from[12..])) return null;
         var rowCount = BinaryPrimitives.ReadInt32LittleEndian(from[76..]);
         var position = HeaderLength;
@@ -129,7 +129,7 @@ internal sealed record IndexFile
             Epochs = epochs,
             ConfigurationPositions = configurations,
         };
-        return index.MakesSense() ? index : null;
+        return index.IsConsistent() ? index : null;
     }
 
     /// <summary>Reads the segment's chain seed, for use when the segment header is corrupt. Returns null if the file is missing or invalid.</summary>
@@ -137,7 +137,7 @@ internal sealed record IndexFile
     {
         if (WholeFile.TryRead(disk, path) is not { Length: >= HeaderLength } bytes) return null;
         var seed = BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(72));
-        return HeaderIsSound(bytes, firstIndex, seed) ? seed : null;
+        return IsHeaderValid(bytes, firstIndex, seed) ? seed : null;
     }
 
     /// <summary>
@@ -152,13 +152,13 @@ internal sealed record IndexFile
         if (!disk.FileExists(path)) return false;
         using var file = disk.Open(path, DiskOpenMode.Read);
         Span<byte> header = stackalloc byte[HeaderLength];
-        if (BlockwiseRead.Read(file, header, 0, out _) < HeaderLength || !HeaderIsSound(header, firstIndex, chainSeed)) return false;
+        if (BlockwiseRead.Read(file, header, 0, out _) < HeaderLength || !IsHeaderValid(header, firstIndex, chainSeed)) return false;
         int low = 0, high = BinaryPrimitives.ReadInt32LittleEndian(header[76..]);
         Span<byte> row = stackalloc byte[RowLength];
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (BlockwiseRead.Read(file, row, HeaderLength + ((long)middle * RowLength), out var isWhole) < RowLength || !isWhole) return false;
+            if (BlockwiseRead.Read(file, row, HeaderLength + ((long)middle * RowLength), out var isComplete) < RowLength || !isComplete) return false;
             var found = ReadRow(row);
             if ((byOffset ? found.Offset.Value : found.Index.Value) <= value)
             {
@@ -178,7 +178,7 @@ internal sealed record IndexFile
     /// True if all positions are within the covered part and the rows ascend. Reads rely on these positions, and checksums detect bit rot but not
     /// bugs or manual edits.
     /// </summary>
-    private bool MakesSense()
+    private bool IsConsistent()
     {
         if (CoveredBytes < SegmentHeader.Length || LastIndex < FirstIndex - 1 || EndOffset < Offset.Zero || LastTerm < Term.Zero) return false;
         var (position, index) = ((long)SegmentHeader.Length, FirstIndex);
@@ -197,7 +197,7 @@ internal sealed record IndexFile
         return true;
     }
 
-    private static bool HeaderIsSound(ReadOnlySpan<byte> from, LogIndex firstIndex, uint chainSeed) =>
+    private static bool IsHeaderValid(ReadOnlySpan<byte> from, LogIndex firstIndex, uint chainSeed) =>
         from[..8].SequenceEqual(Magic)
         && Crc32C.Compute(from[12..HeaderLength]) == BinaryPrimitives.ReadUInt32LittleEndian(from[8..])
         && BinaryPrimitives.ReadInt64LittleEndian(from[16..]) == firstIndex.Value

@@ -12,7 +12,7 @@ internal sealed class LastSegmentRecovery(
     SegmentFiles files, Segment segment, LogOptions options, LogCheckpoint? checkpoint, PayloadPool pool, CorruptionTolerance tolerance)
 {
     // The point up to which the log is known to have been synced.
-    private LogCheckpoint? _promised = checkpoint;
+    private LogCheckpoint? _synced = checkpoint;
 
     // The term starts from an index file that covers more bytes than the segment has.
     private EpochTable _terms = EpochTable.Empty;
@@ -24,19 +24,19 @@ internal sealed class LastSegmentRecovery(
     public SegmentContent Content { get; private set; } = new(segment);
 
     /// <summary>The size of the truncated torn tail; 0 if only preallocated zeros were removed.</summary>
-    public long BytesCut { get; private set; }
+    public long BytesTruncated { get; private set; }
 
     /// <summary>The corruption that prevents using the log; null if none.</summary>
-    public LogCorruption? Damage { get; private set; }
+    public LogCorruption? Corruption { get; private set; }
 
     /// <summary>The skipped corrupt ranges, in log order.</summary>
-    public List<LogCorruption> PassedOver { get; } = [];
+    public List<LogCorruption> SkippedRanges { get; } = [];
 
     /// <summary>The log's former end, if the tail is lost and the log continues after it; otherwise null.</summary>
     public LogCheckpoint? LostEnd { get; private set; }
 
     /// <summary>True if a lost tail was truncated.</summary>
-    public bool HasGivenUpEnd { get; private set; }
+    public bool HasDiscardedTail { get; private set; }
 
     private IDisk Disk => files.Disk;
 
@@ -45,9 +45,9 @@ internal sealed class LastSegmentRecovery(
     {
         var path = files.LogPath(segment);
         var length = segment.WrittenBytes;
-        Content = SegmentScan.LoadHints(files, segment) ?? Content;
-        if (Content.Bytes > length && !ForgetHints(length)) return false;
-        var isKnownSynced = Content.Bytes == length && _promised?.SyncedIndex >= Content.LastIndex;
+        Content = SegmentScan.LoadIndexFiles(files, segment) ?? Content;
+        if (Content.Bytes > length && !TryDiscardIndex(length)) return false;
+        var isKnownSynced = Content.Bytes == length && _synced?.SyncedIndex >= Content.LastIndex;
         while (true)
         {
             var (outcome, reader) = SegmentScan.Extend(Content, file, pool, length, options);
@@ -55,19 +55,19 @@ internal sealed class LastSegmentRecovery(
             {
                 if (outcome == ReadStep.Bad && !IsTorn(file, reader, length))
                 {
-                    if (!PassOver(file, reader, length)) return false;
-                    if (LostEnd is null && !HasGivenUpEnd) continue;
+                    if (!TrySkipCorruptRange(file, reader, length)) return false;
+                    if (LostEnd is null && !HasDiscardedTail) continue;
                 }
 
                 break;
             }
         }
 
-        if (tolerance != CorruptionTolerance.None && _promised?.SyncedIndex > Content.LastIndex && !LoseEnd("the entries end here")) return false;
+        if (tolerance != CorruptionTolerance.None && _synced?.SyncedIndex > Content.LastIndex && !TryAcceptLostTail("the entries end here")) return false;
 
         // If the log continues after a lost tail, keep the corrupt bytes: they may still be useful for data recovery.
         var end = LostEnd is null ? Content.Bytes : length;
-        if (HasGivenUpEnd) ForgetIndex();
+        if (HasDiscardedTail) DeleteIndexFiles();
         if (length > end) file.SetLength(end);
 
         // After a process crash, readable data may exist only in the page cache. Sync it, because it counts as durable from here on.
@@ -83,16 +83,16 @@ internal sealed class LastSegmentRecovery(
     }
 
     /// <summary>Handles an index file that covers more bytes than the segment has. Only its end position and its terms are used.</summary>
-    private bool ForgetHints(long length)
+    private bool TryDiscardIndex(long length)
     {
         if (tolerance == CorruptionTolerance.None)
         {
-            return Damaged(
+            return FailCorrupt(
                 CorruptionKind.Missing, length, segment.FirstIndex, $"{Content.Bytes} bytes had been fsynced, but the file has only {length}");
         }
 
-        if (!(_promised?.SyncedIndex >= Content.LastIndex))
-            _promised = new LogCheckpoint(Content.LastIndex, segment.FirstIndex, Content.Bytes, Content.Chain, Content.EndOffset, Content.LastTerm);
+        if (!(_synced?.SyncedIndex >= Content.LastIndex))
+            _synced = new LogCheckpoint(Content.LastIndex, segment.FirstIndex, Content.Bytes, Content.Chain, Content.EndOffset, Content.LastTerm);
         _terms = Content.Epochs;
         Content = new SegmentContent(segment);
         return true;
@@ -102,83 +102,83 @@ internal sealed class LastSegmentRecovery(
     private bool IsTorn(IDiskFile file, SegmentReader reader, long length)
     {
         var bad = Content.End; // the scan stopped after the last intact entry
-        if (reader.IsUnsupported) return Damaged(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
-        if (_promised is { } promise && promise.SyncedIndex >= bad.Index)
-            return Damaged(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced");
+        if (reader.IsUnsupported) return FailCorrupt(CorruptionKind.UnsupportedFormat, bad.Position, bad.Index, reader.Problem);
+        if (_synced is { } synced && synced.SyncedIndex >= bad.Index)
+            return FailCorrupt(CorruptionKind.BadEntry, bad.Position, bad.Index, reader.Problem + "; the recovery checkpoint shows that the entry had been fsynced");
 
         // Unused preallocated space.
         var isBlank = TornTailScan.IsBlank(file, bad.Position, length);
-        var proof = isBlank ? null : TornTailScan.FindProof(file, bad, Content.LastTerm, segment.ChainSeed, length);
+        var proof = isBlank ? null : TornTailScan.FindFsyncEvidence(file, bad, Content.LastTerm, segment.ChainSeed, length);
 
         // Unreadable blocks also appear as zeros, so zeros prove nothing after an I/O error.
         if (proof is null && reader.HasUnreadable) return IsUnreadable(bad);
         if (isBlank) return true;
-        BytesCut = length - bad.Position;
+        BytesTruncated = length - bad.Position;
         if (proof is null) return true;
-        return Damaged(
+        return FailCorrupt(
             CorruptionKind.BadEntry, bad.Position, bad.Index,
             $"{reader.Problem}; the entry at byte {proof} shows that the corrupt entry had been fsynced");
     }
 
     /// <summary>Skips a corrupt entry, or handles a lost tail if no intact entry follows. Returns false if that is not tolerated.</summary>
-    private bool PassOver(IDiskFile file, SegmentReader reader, long length)
+    private bool TrySkipCorruptRange(IDiskFile file, SegmentReader reader, long length)
     {
-        if (tolerance == CorruptionTolerance.None || reader.IsUnsupported || Damage is { Kind: CorruptionKind.UnreadableEnd }) return false;
+        if (tolerance == CorruptionTolerance.None || reader.IsUnsupported || Corruption is { Kind: CorruptionKind.UnreadableEnd }) return false;
         var bad = Content.End;
-        var behind = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
+        var nextIntact = reader.HasEntry ? reader.Following : IntactEntrySearch.Find(file, pool, bad, segment.ChainSeed, length, known: null);
 
         // The I/O error may be transient. The unreadable entries' offsets must not be reassigned in the meantime.
-        if (behind is null && reader.HasUnreadable && tolerance == CorruptionTolerance.GoesOnBehindEnd) return IsUnreadable(bad);
-        if (behind is not { } next) return LoseEnd(reader.Problem);
-        PassedOver.Add(Damage! with // set by IsTorn
+        if (nextIntact is null && reader.HasUnreadable && tolerance == CorruptionTolerance.ContinueAfterLostTail) return IsUnreadable(bad);
+        if (nextIntact is not { } next) return TryAcceptLostTail(reader.Problem);
+        SkippedRanges.Add(Corruption! with // set by IsTorn
         {
             NextIndex = next.Index,
             Offset = bad.Offset,
             EndOffset = next.Offset,
             MayHideConfiguration = CorruptRangeFinder.MayHideConfiguration(reader, file, bad, next),
         });
-        (Damage, BytesCut) = (null, 0);
-        SkippedTerms.Note(Content, reader, file, next, _terms);
+        (Corruption, BytesTruncated) = (null, 0);
+        SkippedTerms.Recover(Content, reader, file, next, _terms);
         Content.SkipTo(next, isFound: !reader.HasEntry);
         return true;
     }
 
-    private bool LoseEnd(string problem)
+    private bool TryAcceptLostTail(string problem)
     {
-        if (LostEnd is not null || HasGivenUpEnd) return true;
+        if (LostEnd is not null || HasDiscardedTail) return true;
         var end = Content.End;
-        var damage = new LogCorruption(CorruptionKind.Missing, files.LogPath(segment), end.Position, end.Index, problem);
-        if (_promised is not { } promise || promise.SyncedIndex < end.Index)
+        var corruption = new LogCorruption(CorruptionKind.Missing, files.LogPath(segment), end.Position, end.Index, problem);
+        if (_synced is not { } synced || synced.SyncedIndex < end.Index)
         {
-            Damage = damage;
+            Corruption = corruption;
             return false;
         }
 
-        Damage = damage with
+        Corruption = corruption with
         {
-            Problem = $"{problem}, but the log had been fsynced up to index {promise.SyncedIndex}",
-            NextIndex = promise.SyncedIndex + 1,
+            Problem = $"{problem}, but the log had been fsynced up to index {synced.SyncedIndex}",
+            NextIndex = synced.SyncedIndex + 1,
             Offset = end.Offset,
-            EndOffset = promise.EndOffset,
+            EndOffset = synced.EndOffset,
             MayHideConfiguration = true,
         };
-        if (tolerance is not (CorruptionTolerance.GoesOnBehindEnd or CorruptionTolerance.GivesUpEnd)) return false;
-        if (tolerance == CorruptionTolerance.GoesOnBehindEnd)
+        if (tolerance is not (CorruptionTolerance.ContinueAfterLostTail or CorruptionTolerance.DiscardTail)) return false;
+        if (tolerance == CorruptionTolerance.ContinueAfterLostTail)
         {
-            PassedOver.Add(Damage);
-            LostEnd = promise;
+            SkippedRanges.Add(Corruption);
+            LostEnd = synced;
         }
         else
         {
-            (HasGivenUpEnd, _promised) = (true, null);
+            (HasDiscardedTail, _synced) = (true, null);
         }
 
-        (Damage, BytesCut) = (null, 0);
+        (Corruption, BytesTruncated) = (null, 0);
         return true;
     }
 
     /// <summary>Durably deletes the index files before the truncation, because they claim that the truncated entries were synced.</summary>
-    private void ForgetIndex()
+    private void DeleteIndexFiles()
     {
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix));
@@ -187,11 +187,11 @@ internal sealed class LastSegmentRecovery(
     }
 
     private bool IsUnreadable(in SparseRow end) =>
-        Damaged(CorruptionKind.UnreadableEnd, end.Position, end.Index, "the end of the log cannot be read");
+        FailCorrupt(CorruptionKind.UnreadableEnd, end.Position, end.Index, "the end of the log cannot be read");
 
-    private bool Damaged(CorruptionKind kind, long position, LogIndex index, string problem)
+    private bool FailCorrupt(CorruptionKind kind, long position, LogIndex index, string problem)
     {
-        Damage = new LogCorruption(kind, files.LogPath(segment), position, index, problem);
+        Corruption = new LogCorruption(kind, files.LogPath(segment), position, index, problem);
         return false;
     }
 }

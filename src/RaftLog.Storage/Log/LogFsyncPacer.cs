@@ -8,17 +8,17 @@ namespace RaftLog.Storage.Log;
 /// slices. Owned by the log's writer.
 /// </summary>
 /// <remarks>A slice may end within an entry, and syncing a slice acknowledges nothing. A crash between slices leaves an ordinary torn tail.</remarks>
-/// <param name="turns">The scheduler; null if fair fsync scheduling is off.</param>
+/// <param name="scheduler">The scheduler; null if fair fsync scheduling is off.</param>
 /// <param name="options">The log's options. A <c>quorum-memory</c> log bypasses the scheduler, because no request waits for its fsyncs.</param>
 /// <param name="sync">Syncs the active file.</param>
-internal sealed class LogFsyncPacer(FsyncScheduler? turns, LiveOptions options, Action sync)
+internal sealed class LogFsyncPacer(FsyncScheduler? scheduler, LiveOptions options, Action sync)
 {
-    /// <summary>A log is low-volume if no fsync within <c>ModestAfter</c> has covered more than this many bytes.</summary>
-    private const int ModestBytesMax = 64 << 10;
-    private static readonly TimeSpan ModestAfter = TimeSpan.FromSeconds(1);
+    /// <summary>A log is low-volume if no fsync within <c>LowVolumeAfter</c> has covered more than this many bytes.</summary>
+    private const int LowVolumeBytesMax = 64 << 10;
+    private static readonly TimeSpan LowVolumeAfter = TimeSpan.FromSeconds(1);
 
     private long _unsyncedBytes;
-    private TimeSpan _modestFrom;
+    private TimeSpan _lowVolumeFrom;
 
     /// <summary>True while backlogs are written in slices.</summary>
     public bool IsSliced => SliceBytes != long.MaxValue;
@@ -29,11 +29,11 @@ internal sealed class LogFsyncPacer(FsyncScheduler? turns, LiveOptions options, 
     /// <summary>
     /// True if the log recently had a large fsync. This distinguishes a backlog from one large batch among small batches. Also read between flushes.
     /// </summary>
-    public bool IsHeavy => Turns?.Now < _modestFrom;
+    public bool IsHighVolume => Scheduler?.Now < _lowVolumeFrom;
 
-    private FsyncScheduler? Turns => options.Current.SyncMode == SyncMode.Durable ? turns : null;
+    private FsyncScheduler? Scheduler => options.Current.SyncMode == SyncMode.Durable ? scheduler : null;
 
-    private long SliceBytes => Turns?.SliceBytes ?? long.MaxValue;
+    private long SliceBytes => Scheduler?.SliceBytes ?? long.MaxValue;
 
     /// <summary>Writes the pieces consecutively. A large write is split into equal slices, and all but the last slice are synced.</summary>
     public void Write(IDiskFile file, IReadOnlyList<ReadOnlyMemory<byte>> pieces, long position, long entryBytes)
@@ -55,25 +55,25 @@ internal sealed class LogFsyncPacer(FsyncScheduler? turns, LiveOptions options, 
     {
         var (bytes, isSlice) = (_unsyncedBytes, IsSliceNearlyFull);
         _unsyncedBytes = 0;
-        if (Turns is not { } shared || bytes == 0)
+        if (Scheduler is not { } shared || bytes == 0)
         {
             sync();
             return;
         }
 
-        if (isSlice) shared.GiveWay();
+        if (isSlice) shared.WaitForLowVolumeSyncs();
         var began = shared.Now;
-        if (bytes > ModestBytesMax) _modestFrom = began + ModestAfter;
-        var isModest = began >= _modestFrom && options.Current.HasRightOfWay;
-        if (isModest) shared.BeginModest();
+        if (bytes > LowVolumeBytesMax) _lowVolumeFrom = began + LowVolumeAfter;
+        var isLowVolume = began >= _lowVolumeFrom && options.Current.HasFsyncPriority;
+        if (isLowVolume) shared.BeginLowVolumeSync();
         try
         {
             sync();
         }
         finally
         {
-            if (isModest) shared.EndModest(began);
-            else if (isSlice) shared.SliceTook(shared.Now - began);
+            if (isLowVolume) shared.EndLowVolumeSync(began);
+            else if (isSlice) shared.RecordSliceDuration(shared.Now - began);
         }
     }
 

@@ -14,19 +14,19 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     private const int ScanReadBytes = 128 << 10;
 
     private readonly SegmentLookup _lookup = new(state, files, options, pool);
-    private readonly CorruptRangeFinder _survey = new(files, pool);
+    private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
 
     /// <summary>The position at which the last scan stopped. Cached because a large segment's index rows are more than one scan step apart.</summary>
     private (long Rewrites, SparseRow Row) _scanned;
 
     /// <summary>Called for each entry and each corrupt range.</summary>
     /// <param name="reader">Positioned at the entry.</param>
-    /// <param name="damage">The corrupt range; null for an intact entry.</param>
+    /// <param name="corruption">The corrupt range; null for an intact entry.</param>
     /// <returns>False to stop before this entry or range.</returns>
-    private delegate bool Visit(SegmentReader reader, LogCorruption? damage);
+    private delegate bool Visit(SegmentReader reader, LogCorruption? corruption);
 
     /// <summary>True to read intact entries even if the whole log is marked corrupt.</summary>
-    public bool ReadsRefusedLog { get; init; }
+    public bool ReadsCorruptLog { get; init; }
 
     /// <summary>See <see cref="PartitionLog.Read"/>.</summary>
     public LogReadStatus ReadBatches(Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
@@ -36,39 +36,39 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         {
             var view = TakeView();
             if (from < view.FirstOffset) return LogReadStatus.BelowStart;
-            var room = (long)bytesMax;
+            var remainingBytes = (long)bytesMax;
             var wantOne = atLeastOne;
             var empty = new EmptyRange(from, endExclusive);
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, damage) =>
+                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, corruption) =>
             {
-                if (damage is not null)
+                if (corruption is not null)
                 {
-                    if (damage.EndOffset <= from || !damage.HidesRecords) return true;
-                    if (damage.Offset >= endExclusive || into.Batches.Count > 0) return false;
-                    throw new LogCorruptException(damage);
+                    if (corruption.EndOffset <= from || !corruption.HidesRecords) return true;
+                    if (corruption.Offset >= endExclusive || into.Batches.Count > 0) return false;
+                    throw new LogCorruptException(corruption);
                 }
 
                 var header = reader.Header;
                 if (header.EndOffset <= from || header.RecordSpan == 0) return true;
-                if (header.Kind == EntryKind.Gap) empty.Pass(header.BaseOffset, header.EndOffset, header.Term);
+                if (header.Kind == EntryKind.Gap) empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
                 if (header.EndOffset > endExclusive) return false;
                 if (header.Kind != EntryKind.Data) return true;
-                empty.Forget();
-                if (header.PayloadLength > room && !wantOne) return false;
+                empty.Clear();
+                if (header.PayloadLength > remainingBytes && !wantOne) return false;
                 Load(reader, options.Current.VerifyBatchCrcOnRead);
                 if (BatchFields.IsEmpty(reader.PayloadSpan))
                 {
-                    empty.Pass(header.BaseOffset, header.EndOffset, header.Term);
+                    empty.Skip(header.BaseOffset, header.EndOffset, header.Term);
                     return true;
                 }
 
                 into.Add(reader.PayloadMemory, reader.Buffer, header.BaseOffset, header.EndOffset);
-                room -= header.PayloadLength;
+                remainingBytes -= header.PayloadLength;
                 wantOne = false;
-                return room > 0;
+                return remainingBytes > 0;
             });
-            if (finished) return empty.Answer(into, bytesMax, atLeastOne);
+            if (finished) return empty.CompleteRead(into, bytesMax, atLeastOne);
             into.Dispose();
         }
     }
@@ -81,24 +81,24 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         {
             var view = TakeView();
             if (from < view.FirstIndex) return LogReadStatus.BelowStart;
-            var room = bytesMax;
+            var remainingBytes = bytesMax;
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, damage) =>
+                view, segment => _lookup.Floor(segment, from), LogState.FindSegment(view.Segments, from), BufferFor(bytesMax), (reader, corruption) =>
             {
-                if (damage is not null)
+                if (corruption is not null)
                 {
-                    if (damage.NextIndex <= from) return true;
-                    if (damage.Index > last || into.Entries.Count > 0) return false;
-                    throw new LogCorruptException(damage);
+                    if (corruption.NextIndex <= from) return true;
+                    if (corruption.Index > last || into.Entries.Count > 0) return false;
+                    throw new LogCorruptException(corruption);
                 }
 
                 var header = reader.Header;
                 if (header.LastIndex < from) return true;
-                if (header.Index > last || (header.PayloadLength > room && into.Entries.Count > 0)) return false;
+                if (header.Index > last || (header.PayloadLength > remainingBytes && into.Entries.Count > 0)) return false;
                 Load(reader, checkCrc: true);
                 into.AddOwned(header.ToEntry(header.PayloadLength == 0 ? null : pool.Copy(reader.PayloadSpan)));
-                room -= header.PayloadLength;
-                return room > 0;
+                remainingBytes -= header.PayloadLength;
+                return remainingBytes > 0;
             });
             if (finished) return into.Entries.Count > 0 ? LogReadStatus.Hit : LogReadStatus.Empty;
             into.Dispose();
@@ -109,23 +109,23 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     /// <param name="from">The first index wanted.</param>
     /// <param name="last">The last index wanted.</param>
     /// <param name="visitor">Called for each entry.</param>
-    /// <param name="damageMet">Called for each skipped corrupt range. If null, corruption throws.</param>
-    public LogIndex Replay(LogIndex from, LogIndex last, EntryVisitor visitor, Action<LogCorruption>? damageMet)
+    /// <param name="onCorruption">Called for each skipped corrupt range. If null, corruption throws.</param>
+    public LogIndex Replay(LogIndex from, LogIndex last, EntryVisitor visitor, Action<LogCorruption>? onCorruption)
     {
         var next = from;
         while (true)
         {
             var view = TakeView();
             var finished = TryWalk(
-                view, segment => _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), LargestReadBytes, (reader, damage) =>
+                view, segment => _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), LargestReadBytes, (reader, corruption) =>
             {
-                if (damage is not null)
+                if (corruption is not null)
                 {
-                    if (damage.NextIndex <= next) return true;
-                    if (damage.Index > last) return false;
-                    if (damageMet is null) throw new LogCorruptException(damage);
-                    damageMet(damage);
-                    next = damage.NextIndex;
+                    if (corruption.NextIndex <= next) return true;
+                    if (corruption.Index > last) return false;
+                    if (onCorruption is null) throw new LogCorruptException(corruption);
+                    onCorruption(corruption);
+                    next = corruption.NextIndex;
                     return true;
                 }
 
@@ -149,16 +149,16 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var view = TakeView();
             var resumes = _scanned.Rewrites == view.Rewrites && _scanned.Row.Index == next && next >= view.FirstIndex;
             var finished = TryWalk(
-                view, segment => resumes ? _scanned.Row : _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), ScanReadBytes, (reader, damage) =>
+                view, segment => resumes ? _scanned.Row : _lookup.Floor(segment, next), LogState.FindSegment(view.Segments, next), ScanReadBytes, (reader, corruption) =>
             {
-                if (damage?.NextIndex > next && damage.Index < end)
+                if (corruption?.NextIndex > next && corruption.Index < end)
                 {
-                    hasStopped = !(skips ?? throw new LogCorruptException(damage))(damage);
-                    if (!hasStopped) next = damage.NextIndex;
+                    hasStopped = !(skips ?? throw new LogCorruptException(corruption))(corruption);
+                    if (!hasStopped) next = corruption.NextIndex;
                     return !hasStopped;
                 }
 
-                if (damage is not null) return damage.Index < end;
+                if (corruption is not null) return corruption.Index < end;
                 if (reader.Header.LastIndex < next) return true;
                 if (reader.Header.Index >= end) return false;
                 Load(reader, checkCrc: true);
@@ -184,10 +184,10 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
             var first = 0;
             while (first < view.Segments.Length && view.MaxTimestamps[first] < timestampMs) first++;
             if (first == view.Segments.Length) return null;
-            var finished = TryWalk(view, segment => _lookup.FloorTime(segment, timestampMs), first, SmallestReadBytes, (reader, damage) =>
+            var finished = TryWalk(view, segment => _lookup.FloorTime(segment, timestampMs), first, SmallestReadBytes, (reader, corruption) =>
             {
                 // A timestamp lookup skips corruption and returns the next readable batch.
-                if (damage is not null) return true;
+                if (corruption is not null) return true;
                 var header = reader.Header;
                 if (header.Kind != EntryKind.Data) return true;
                 if (header.EndOffset > endExclusive) return false;
@@ -227,7 +227,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
     {
         lock (state.Gate)
         {
-            if (!ReadsRefusedLog && state.Damage is { } damage) throw new LogCorruptException(damage);
+            if (!ReadsCorruptLog && state.Corruption is { } corruption) throw new LogCorruptException(corruption);
             return new View(
                 state.Segments, Array.ConvertAll(state.Segments, segment => segment.MaxTimestampMs),
                 state.FirstIndex, state.FirstOffset, state.DiskEnd, state.Rewrites);
@@ -250,7 +250,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
                 {
                     case WalkOutcome.End: continue;
                     case WalkOutcome.Stopped: return !HasChanged(view);
-                    case WalkOutcome.Void: return false;
+                    case WalkOutcome.Invalidated: return false;
                 }
             }
         }
@@ -281,21 +281,21 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         while (true)
         {
             using var reader = new SegmentReader(file, pool, bufferBytes, start, Term.Zero, segment.WrittenBytes);
-            if (!VisitSound(view, segment, reader, visit)) return WalkOutcome.Stopped;
+            if (!VisitIntact(view, segment, reader, visit)) return WalkOutcome.Stopped;
             var (end, known) = EndOf(segment, reader);
-            if (end is not { } next || HasChanged(view)) return WalkOutcome.Void;
+            if (end is not { } next || HasChanged(view)) return WalkOutcome.Invalidated;
             if (reader.Problem.Length == 0 && reader.NextIndex >= next.Index) return WalkOutcome.End;
-            if (isHint && reader.Position == start.Position && _lookup.RebuildUnlessInMemory(segment, file)) return WalkOutcome.Void;
-            var (damage, behind) = _survey.Examine(segment, file, reader, known, next);
-            if (HasChanged(view)) return WalkOutcome.Void;
-            if (!visit(reader, damage)) return WalkOutcome.Stopped;
-            if (behind is not { } place) return WalkOutcome.End;
+            if (isHint && reader.Position == start.Position && _lookup.RebuildUnlessInMemory(segment, file)) return WalkOutcome.Invalidated;
+            var (corruption, nextIntact) = _rangeFinder.Examine(segment, file, reader, known, next);
+            if (HasChanged(view)) return WalkOutcome.Invalidated;
+            if (!visit(reader, corruption)) return WalkOutcome.Stopped;
+            if (nextIntact is not { } place) return WalkOutcome.End;
             (start, isHint) = (place, false);
         }
     }
 
     /// <summary>Visits entries up to the segment's end or a corrupt entry. Returns false if the visitor stops or the written data ends.</summary>
-    private bool VisitSound(in View view, Segment segment, SegmentReader reader, Visit visit)
+    private bool VisitIntact(in View view, Segment segment, SegmentReader reader, Visit visit)
     {
         try
         {
@@ -347,7 +347,7 @@ internal sealed class LogReader(LogState state, SegmentFiles files, LiveOptions 
         Stopped,
 
         /// <summary>The segment was rewritten, or its index was wrong: begin again.</summary>
-        Void,
+        Invalidated,
     }
 
     /// <summary>Aborts a visit when the payload is corrupt. Never escapes this class.</summary>

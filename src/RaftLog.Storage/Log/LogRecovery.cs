@@ -24,11 +24,11 @@ internal sealed class LogRecovery(
     private LogSnapshot? _latestSnapshot;
     private SegmentContent? _content;
     private SharedFile? _active;
-    private readonly List<LogCorruption> _passedOver = [];
-    private LogCorruption? _damage;
+    private readonly List<LogCorruption> _skippedRanges = [];
+    private LogCorruption? _corruption;
     private LogIndex _unreadEnd;
-    private bool _hasGivenUpEnd;
-    private long _bytesCut;
+    private bool _hasDiscardedTail;
+    private long _bytesTruncated;
 
     /// <summary>True if this log had an I/O error earlier in this process. Writing the failed-fsync marker may have failed too.</summary>
     public bool HasFailed { get; init; }
@@ -39,15 +39,15 @@ internal sealed class LogRecovery(
     private IDisk Disk => files.Disk;
 
     /// <summary>The recovered state of a log. The content is null if the log was never written.</summary>
-    public readonly record struct Found(
+    public readonly record struct Result(
         List<Segment> Segments, SegmentContent? Content, SharedFile? Active, EpochTable Epochs, List<ConfigurationEntry> Configurations,
-        LogSnapshot? LatestSnapshot, LogCorruption? Damage, long BytesCut)
+        LogSnapshot? LatestSnapshot, LogCorruption? Corruption, long BytesTruncated)
     {
         /// <summary>The skipped corrupt ranges.</summary>
-        public required IReadOnlyList<LogCorruption> PassedOver { get; init; }
+        public required IReadOnlyList<LogCorruption> SkippedRanges { get; init; }
 
         /// <summary>True if a lost tail was truncated.</summary>
-        public required bool HasGivenUpEnd { get; init; }
+        public required bool HasDiscardedTail { get; init; }
 
         /// <summary>True if corruption may hide the latest Raft configuration.</summary>
         public required bool MayLackConfiguration { get; init; }
@@ -55,11 +55,11 @@ internal sealed class LogRecovery(
 
     /// <summary>Runs recovery. Corruption is reported in the result; only I/O errors throw.</summary>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public Found Run()
+    public Result Run()
     {
         try
         {
-            if (FinishReset() && ListSegments() && ReadHeaders() && FinishTrim() && CheckNeighbours() && ReadSnapshots() && ScanToEnd()) CheckPromise();
+            if (FinishReset() && ListSegments() && ReadHeaders() && FinishTrim() && CheckContinuity() && ReadSnapshots() && ScanToEnd()) VerifyCheckpoint();
         }
         catch (DiskException exception)
         {
@@ -68,52 +68,52 @@ internal sealed class LogRecovery(
         }
         catch (LogCorruptException exception)
         {
-            _damage = exception.Damage;
+            _corruption = exception.Corruption;
         }
 
-        if (_damage is not null)
+        if (_corruption is not null)
         {
             _active?.Dispose();
             _active = null;
         }
 
-        return new Found(_segments, _content, _active, _epochs, _configurations, _latestSnapshot, _damage, _bytesCut)
+        return new Result(_segments, _content, _active, _epochs, _configurations, _latestSnapshot, _corruption, _bytesTruncated)
         {
-            PassedOver = _passedOver,
-            HasGivenUpEnd = _hasGivenUpEnd,
+            SkippedRanges = _skippedRanges,
+            HasDiscardedTail = _hasDiscardedTail,
             MayLackConfiguration = MayLackConfiguration(),
         };
     }
 
-    private bool Damaged(CorruptionKind kind, string path, long position, LogIndex index, string problem)
+    private bool FailCorrupt(CorruptionKind kind, string path, long position, LogIndex index, string problem)
     {
-        _damage = new LogCorruption(kind, path, position, index, problem);
+        _corruption = new LogCorruption(kind, path, position, index, problem);
         return false;
     }
 
     /// <summary>True if an unreadable range may hold a configuration entry, and no later configuration was read.</summary>
     private bool MayLackConfiguration()
     {
-        if (_damage is { Kind: CorruptionKind.UnreadableEnd }) return true;
+        if (_corruption is { Kind: CorruptionKind.UnreadableEnd }) return true;
         var end = _unreadEnd;
-        foreach (var damage in _passedOver)
+        foreach (var corruption in _skippedRanges)
         {
-            if (damage.MayHideConfiguration) end = LogIndex.Max(end, damage.NextIndex);
+            if (corruption.MayHideConfiguration) end = LogIndex.Max(end, corruption.NextIndex);
         }
 
         return end > LogIndex.Zero && (_configurations.Count == 0 || _configurations[^1].Index < end);
     }
 
     /// <summary>Records corruption. Returns true if the tolerance allows recovery to continue.</summary>
-    private bool PassOver(LogCorruption damage)
+    private bool TrySkipCorruptRange(LogCorruption corruption)
     {
         if (Tolerance == CorruptionTolerance.None)
         {
-            _damage = damage;
+            _corruption = corruption;
             return false;
         }
 
-        _passedOver.Add(damage);
+        _skippedRanges.Add(corruption);
         return true;
     }
 
@@ -125,7 +125,7 @@ internal sealed class LogRecovery(
             if (!SegmentNames.TryParse(name, SegmentNames.ResetSuffix, out var first)) continue;
             var path = $"{files.Directory}/{name}";
             if (ReadSnapshot(path, first, out var problem) is not { } snapshot)
-                return Damaged(CorruptionKind.BadSnapshot, path, 0, first, problem);
+                return FailCorrupt(CorruptionKind.BadSnapshot, path, 0, first, problem);
             LogReset.Finish(files, group, snapshot, createdTimeMs: 0);
             break;
         }
@@ -136,7 +136,7 @@ internal sealed class LogRecovery(
     /// <summary>Lists the segments. First completes any interrupted swap, which determines the valid segments.</summary>
     private bool ListSegments()
     {
-        _damage = SegmentSwap.Recover(files, group);
+        _corruption = SegmentSwap.Recover(files, group);
         var sideFiles = new List<string>();
         foreach (var name in Disk.ListFiles(files.Directory))
         {
@@ -144,19 +144,19 @@ internal sealed class LogRecovery(
             else sideFiles.Add(name);
         }
 
-        if (_damage is not null) return false;
+        if (_corruption is not null) return false;
         if (_segments.Count > 0) return true;
         var leftOver = sideFiles.Find(static name =>
             !name.EndsWith(SegmentNames.TemporarySuffix, StringComparison.Ordinal)
             && !name.EndsWith(SegmentNames.StateSuffix, StringComparison.Ordinal)
             && !name.EndsWith(FailedSync.Suffix, StringComparison.Ordinal));
-        if (leftOver is null) return checkpoint is not { SyncedIndex.Value: > 0 } || AllIsGone();
-        return Damaged(
+        if (leftOver is null) return checkpoint is not { SyncedIndex.Value: > 0 } || FailLogMissing();
+        return FailCorrupt(
             CorruptionKind.Missing, $"{files.Directory}/{leftOver}", 0, LogIndex.Zero, "all segment files are missing, but other files of the log remain");
     }
 
-    private bool AllIsGone() =>
-        Damaged(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the folder is empty, but the log had fsynced entries");
+    private bool FailLogMissing() =>
+        FailCorrupt(CorruptionKind.Missing, files.Directory, 0, new LogIndex(1), "the folder is empty, but the log had fsynced entries");
 
     private bool ReadHeaders()
     {
@@ -166,10 +166,10 @@ internal sealed class LogRecovery(
             var path = files.PathOf(first, SegmentNames.LogSuffix);
             using var file = Disk.Open(path, DiskOpenMode.Read);
             var bytes = new byte[SegmentHeader.Length];
-            var length = BlockwiseRead.Read(file, bytes, 0, out var isWhole);
+            var length = BlockwiseRead.Read(file, bytes, 0, out var isComplete);
             var header = SegmentHeader.TryRead(bytes.AsSpan(0, length), group, out var kind, out var problem);
             if (header is not null && header.FirstIndex != first)
-                return Damaged(CorruptionKind.BadSegmentHeader, path, 0, first, "the file's name and its header disagree");
+                return FailCorrupt(CorruptionKind.BadSegmentHeader, path, 0, first, "the file's name and its header disagree");
             var chainSeed = header?.ChainSeed ?? 0;
             if (header is null)
             {
@@ -177,17 +177,17 @@ internal sealed class LogRecovery(
                 // the checkpoint shows that it had synced entries.
                 var unused = kind == CorruptionKind.BadSegmentHeader && i == _segments.Count - 1 && file.Length <= SegmentHeader.Length
                     && !(checkpoint?.SyncedIndex >= first);
-                if (unused) return Undo(i);
-                var damage = new LogCorruption(kind, path, 0, first, problem);
-                if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None) header = MakeUpHeader(i, file, out chainSeed);
+                if (unused) return DeleteUnfinishedSegment(i);
+                var corruption = new LogCorruption(kind, path, 0, first, problem);
+                if (kind == CorruptionKind.BadSegmentHeader && Tolerance != CorruptionTolerance.None) header = ReconstructHeader(i, file, out chainSeed);
 
                 // The segment cannot be read without its header. An I/O error is reported separately, because it may be transient.
-                if (header is null) return Damaged(isWhole ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
-                _passedOver.Add(damage);
+                if (header is null) return FailCorrupt(isComplete ? kind : CorruptionKind.UnreadableEnd, path, 0, first, problem);
+                _skippedRanges.Add(corruption);
             }
 
             var hasSnapshot = Disk.FileExists(files.PathOf(first, SegmentNames.SnapshotSuffix));
-            if (!hasSnapshot && i > 0 && i == _segments.Count - 1 && file.Length == SegmentHeader.Length && !header.FollowsLostEnd) return Undo(i);
+            if (!hasSnapshot && i > 0 && i == _segments.Count - 1 && file.Length == SegmentHeader.Length && !header.FollowsLostEnd) return DeleteUnfinishedSegment(i);
             _headers.Add(header);
             _segments[i] = new Segment
             {
@@ -196,7 +196,7 @@ internal sealed class LogRecovery(
                 PreviousTerm = header.PreviousTerm,
                 CreatedTimeMs = header.CreatedTimeMs > 0 ? header.CreatedTimeMs : FirstAppendTime(file, chainSeed),
                 ChainSeed = chainSeed,
-                HasLostHeader = header.IsMadeUp,
+                HasLostHeader = header.IsReconstructed,
                 IsRewritten = header.Rewrite is not null,
                 HasSnapshot = hasSnapshot,
                 WrittenBytes = file.Length,
@@ -212,7 +212,7 @@ internal sealed class LogRecovery(
     /// Reconstructs a corrupt segment header from the segment's first entry, index file, snapshot and neighbours. Returns null if the base offset
     /// cannot be determined.
     /// </summary>
-    private SegmentHeader? MakeUpHeader(int position, IDiskFile file, out uint chainSeed)
+    private SegmentHeader? ReconstructHeader(int position, IDiskFile file, out uint chainSeed)
     {
         var first = _segments[position].FirstIndex;
         var snapshot = ReadSnapshot(files.PathOf(first, SegmentNames.SnapshotSuffix), first, out _);
@@ -220,12 +220,12 @@ internal sealed class LogRecovery(
         var isRead = BlockwiseRead.Read(file, bytes, SegmentHeader.Length, out _) == bytes.Length;
         var entry = EntryHeader.Read(bytes);
         chainSeed = Crc32C.SeedOf(entry.HeaderCrc, bytes[4..]);
-        var isSound = isRead && entry.Version == EntryHeader.CurrentVersion && entry.Index == first && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
+        var isValid = isRead && entry.Version == EntryHeader.CurrentVersion && entry.Index == first && EntryHeader.PassesUnchainedCheck(bytes, chainSeed);
 
         // A seed derived from a corrupt entry would make that entry pass its CRC check.
-        if (!isSound) chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
-        var before = position > 0 && SegmentScan.LoadHints(files, _segments[position - 1]) is { } hints && hints.LastIndex + 1 == first ? hints : null;
-        var baseOffset = isSound ? entry.BaseOffset : first.Value == 1 ? Offset.Zero : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetBehind(position);
+        if (!isValid) chainSeed = IndexFile.TryReadChainSeed(Disk, files.PathOf(first, SegmentNames.IndexSuffix), first) ?? 0;
+        var before = position > 0 && SegmentScan.LoadIndexFiles(files, _segments[position - 1]) is { } hints && hints.LastIndex + 1 == first ? hints : null;
+        var baseOffset = isValid ? entry.BaseOffset : first.Value == 1 ? Offset.Zero : snapshot?.EndOffset ?? before?.EndOffset ?? OffsetAfter(position);
         return baseOffset is not { } known ? null : new SegmentHeader
         {
             Group = group,
@@ -235,15 +235,15 @@ internal sealed class LogRecovery(
             PreviousChain = 0,
             CreatedTimeMs = 0,
             IsWithoutSnapshot = snapshot is null && position > 0,
-            IsMadeUp = true,
+            IsReconstructed = true,
         };
     }
 
     /// <summary>Returns the end offset of a completely unreadable segment, to be used as its base offset; null if unknown.</summary>
-    private Offset? OffsetBehind(int position)
+    private Offset? OffsetAfter(int position)
     {
         if (position + 1 == _segments.Count)
-            return checkpoint is { } promise && promise.SyncedIndex >= _segments[position].FirstIndex ? promise.EndOffset : null;
+            return checkpoint is { } synced && synced.SyncedIndex >= _segments[position].FirstIndex ? synced.EndOffset : null;
         using var file = Disk.Open(files.LogPath(_segments[position + 1]), DiskOpenMode.Read);
         return SegmentHeader.TryRead(file, group, out _, out _)?.BaseOffset;
     }
@@ -267,9 +267,9 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Removes a last segment whose creation did not finish.</summary>
-    private bool Undo(int position)
+    private bool DeleteUnfinishedSegment(int position)
     {
-        if (position == 0 && checkpoint is { SyncedIndex.Value: > 0 }) return AllIsGone();
+        if (position == 0 && checkpoint is { SyncedIndex.Value: > 0 }) return FailLogMissing();
         Disk.DeleteFile(files.LogPath(_segments[position]));
         Disk.SyncDirectory(files.Directory);
         _segments.RemoveAt(position);
@@ -296,15 +296,15 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Checks each sealed segment against the next segment's header, which records the sealed segment's synced state.</summary>
-    private bool CheckNeighbours()
+    private bool CheckContinuity()
     {
         for (var i = 1; i < _segments.Count; i++)
         {
             var (sealedSegment, next) = (_segments[i - 1], _headers[i]);
             var path = files.LogPath(sealedSegment);
-            if (next.IsMadeUp)
+            if (next.IsReconstructed)
             {
-                NoteTimes(sealedSegment, next);
+                LoadTimestamps(sealedSegment, next);
                 continue;
             }
 
@@ -314,19 +314,19 @@ internal sealed class LogRecovery(
             {
                 var position = Math.Min(bytes, sealedSegment.WrittenBytes);
                 var problem = $"the segment should have {bytes} bytes, but has {sealedSegment.WrittenBytes}";
-                if (!PassOver(new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
+                if (!TrySkipCorruptRange(new LogCorruption(CorruptionKind.Missing, path, position, sealedSegment.FirstIndex, problem))) return false;
             }
 
             if (next.BaseOffset < sealedSegment.BaseOffset || next.PreviousTerm < sealedSegment.PreviousTerm)
             {
-                return Damaged(
+                return FailCorrupt(
                     CorruptionKind.BadSegmentHeader, files.LogPath(_segments[i]), 0, next.FirstIndex,
                     "the segment is not contiguous with the previous segment");
             }
 
             (sealedSegment.MaxTimestampMs, sealedSegment.LastAppendTimeMs) = (next.PreviousMaxTimestampMs, next.PreviousLastAppendMs);
             sealedSegment.LastUntimedMs = next.PreviousLastUntimedMs;
-            if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes)) NoteTimes(sealedSegment, next);
+            if (sealedSegment.IsRewritten || (sealedSegment.HasLostHeader && bytes != sealedSegment.WrittenBytes)) LoadTimestamps(sealedSegment, next);
         }
 
         return true;
@@ -336,9 +336,9 @@ internal sealed class LogRecovery(
     /// Loads a segment's timestamps from its index files or entries, when the next segment's header cannot supply them. Without timestamps, time
     /// lookups would skip the segment and retention would never delete it.
     /// </summary>
-    private void NoteTimes(Segment segment, SegmentHeader next)
+    private void LoadTimestamps(Segment segment, SegmentHeader next)
     {
-        var content = SegmentScan.LoadHints(files, segment);
+        var content = SegmentScan.LoadIndexFiles(files, segment);
         if (content is null)
         {
             using var file = Disk.Open(files.LogPath(segment), DiskOpenMode.Read);
@@ -346,8 +346,8 @@ internal sealed class LogRecovery(
             content = SegmentScan.LoadWhole(files, pool, options, segment, file, end, EpochTable.Empty);
         }
 
-        if (segment.IsRewritten) segment.Landmarks = SizeEstimate.LandmarksOf(content.Index);
-        segment.TakeTimes(content);
+        if (segment.IsRewritten) segment.IndexSamples = SizeEstimate.SampleIndex(content.Index);
+        segment.CopyTimestamps(content);
     }
 
     /// <summary>Reads the first segment's snapshot, which is required, and the newest readable snapshot, which shortens the replay.</summary>
@@ -364,13 +364,13 @@ internal sealed class LogRecovery(
             if (snapshot is not null || i > 0) continue;
             var path = files.PathOf(segment.FirstIndex, SegmentNames.SnapshotSuffix);
             var kind = KindOf(path);
-            if (kind == CorruptionKind.UnsupportedFormat) return Damaged(kind, path, 0, segment.FirstIndex, problem);
-            if (!PassOver(new LogCorruption(kind, path, 0, segment.FirstIndex, problem))) return false;
+            if (kind == CorruptionKind.UnsupportedFormat) return FailCorrupt(kind, path, 0, segment.FirstIndex, problem);
+            if (!TrySkipCorruptRange(new LogCorruption(kind, path, 0, segment.FirstIndex, problem))) return false;
             if (_latestSnapshot is null) _unreadEnd = segment.FirstIndex;
         }
 
         // When a segment is lost, its snapshot may be needed to restore the log.
-        if (_passedOver.Count == 0) DeleteStrays();
+        if (_skippedRanges.Count == 0) DeleteOrphanFiles();
         return true;
     }
 
@@ -398,7 +398,7 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Deletes temporary and orphaned files left by a crash.</summary>
-    private void DeleteStrays()
+    private void DeleteOrphanFiles()
     {
         var deleted = false;
         foreach (var name in Disk.ListFiles(files.Directory))
@@ -437,14 +437,14 @@ internal sealed class LogRecovery(
         var last = _segments[^1];
         _active = new SharedFile(last, Disk.Open(files.LogPath(last), DiskOpenMode.ReadWrite));
         var scan = new LastSegmentRecovery(files, last, options, checkpoint, pool, Tolerance) { HasFailed = HasFailed };
-        var isSound = scan.Run(_active.File);
-        (_content, _damage, _bytesCut) = (scan.Content, scan.Damage, scan.BytesCut);
-        _passedOver.AddRange(scan.PassedOver);
-        _hasGivenUpEnd = scan.HasGivenUpEnd;
-        if (_hasGivenUpEnd) RewriteNote.Progress.Delete(files);
-        if (isSound || Tolerance != CorruptionTolerance.None || _damage is { Kind: CorruptionKind.UnreadableEnd }) Absorb(_content, last, _active.File);
-        if (!isSound) return false;
-        if (scan.LostEnd is { } end) GoOnBehind(end);
+        var isValid = scan.Run(_active.File);
+        (_content, _corruption, _bytesTruncated) = (scan.Content, scan.Corruption, scan.BytesTruncated);
+        _skippedRanges.AddRange(scan.SkippedRanges);
+        _hasDiscardedTail = scan.HasDiscardedTail;
+        if (_hasDiscardedTail) SidecarFile.Progress.Delete(files);
+        if (isValid || Tolerance != CorruptionTolerance.None || _corruption is { Kind: CorruptionKind.UnreadableEnd }) LoadEpochsAndConfigurations(_content, last, _active.File);
+        if (!isValid) return false;
+        if (scan.LostEnd is { } end) ContinueAfterLostTail(end);
         _epochs = _epochs.TrimmedTo(_segments[0].FirstIndex - 1);
         return true;
     }
@@ -458,21 +458,21 @@ internal sealed class LogRecovery(
     {
         if (Tolerance == CorruptionTolerance.None)
         {
-            var content = SegmentScan.LoadContent(files, pool, options, segment, file, useHints: true);
+            var content = SegmentScan.LoadContent(files, pool, options, segment, file, useIndexFiles: true);
             if (content.LastIndex + 1 != next.FirstIndex || (content.Chain != nextHeader.PreviousChain && !segment.IsRewritten))
             {
-                return Damaged(
+                return FailCorrupt(
                     CorruptionKind.BadEntry, files.LogPath(segment), content.Bytes, content.LastIndex,
                     "the next segment is not contiguous with this segment");
             }
 
-            Absorb(content, segment, file);
+            LoadEpochsAndConfigurations(content, segment, file);
             return true;
         }
 
         var end = new SparseRow(next.FirstIndex, next.BaseOffset, segment.WrittenBytes, nextHeader.PreviousChain);
-        var terms = SegmentScan.LoadHints(files, segment)?.Epochs ?? EpochTable.Empty;
-        Absorb(SegmentScan.LoadWhole(files, pool, options, segment, file, end, terms, _passedOver), segment, file);
+        var terms = SegmentScan.LoadIndexFiles(files, segment)?.Epochs ?? EpochTable.Empty;
+        LoadEpochsAndConfigurations(SegmentScan.LoadWhole(files, pool, options, segment, file, end, terms, _skippedRanges), segment, file);
         if (next.PreviousTerm > _epochs.LastTerm) _epochs = _epochs.With(next.PreviousTerm, next.FirstIndex - 1, next.BaseOffset);
         return true;
     }
@@ -481,7 +481,7 @@ internal sealed class LogRecovery(
     /// Starts a new segment at the log's former end, so that the lost indexes and offsets are never reused. Otherwise, consumers that had read the
     /// lost records would skip the new records.
     /// </summary>
-    private void GoOnBehind(in LogCheckpoint end)
+    private void ContinueAfterLostTail(in LogCheckpoint end)
     {
         var (lost, content) = (_segments[^1], _content!); // scanned just before
         var header = new SegmentHeader
@@ -518,7 +518,7 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Adds the terms and configurations a segment holds.</summary>
-    private void Absorb(SegmentContent content, Segment segment, IDiskFile file)
+    private void LoadEpochsAndConfigurations(SegmentContent content, Segment segment, IDiskFile file)
     {
         foreach (var row in content.Epochs.Rows)
         {
@@ -552,22 +552,22 @@ internal sealed class LogRecovery(
     }
 
     /// <summary>Checks the log against the checkpoint. A shorter or different log means that synced data was lost.</summary>
-    private void CheckPromise()
+    private void VerifyCheckpoint()
     {
-        if (checkpoint is not { SyncedIndex.Value: > 0 } promise || _content is null || _hasGivenUpEnd) return;
+        if (checkpoint is not { SyncedIndex.Value: > 0 } synced || _content is null || _hasDiscardedTail) return;
 
         // The checkpointed entries have been trimmed. A trim deletes segments without waiting for the next checkpoint.
-        if (promise.SyncedIndex < _segments[0].FirstIndex - 1) return;
-        var term = promise.SyncedIndex == _segments[0].FirstIndex - 1 ? _segments[0].PreviousTerm : _epochs.TermAt(promise.SyncedIndex);
-        var isSamePlace = _content.LastIndex == promise.SyncedIndex && _segments[^1].FirstIndex == promise.SegmentFirstIndex;
-        var isSame = !isSamePlace || _content.Chain == promise.Chain || _segments[^1].IsRewritten; // a repair starts a new chain
+        if (synced.SyncedIndex < _segments[0].FirstIndex - 1) return;
+        var term = synced.SyncedIndex == _segments[0].FirstIndex - 1 ? _segments[0].PreviousTerm : _epochs.TermAt(synced.SyncedIndex);
+        var isSamePlace = _content.LastIndex == synced.SyncedIndex && _segments[^1].FirstIndex == synced.SegmentFirstIndex;
+        var isSame = !isSamePlace || _content.Chain == synced.Chain || _segments[^1].IsRewritten; // a repair starts a new chain
 
         // The term of a skipped corrupt entry may be unknown.
-        var isSameTerm = term == promise.Term || _passedOver.Exists(damage => damage.Index <= promise.SyncedIndex && promise.SyncedIndex < damage.NextIndex);
-        if (_content.LastIndex >= promise.SyncedIndex && isSameTerm && isSame) return;
-        Damaged(
+        var isSameTerm = term == synced.Term || _skippedRanges.Exists(corruption => corruption.Index <= synced.SyncedIndex && synced.SyncedIndex < corruption.NextIndex);
+        if (_content.LastIndex >= synced.SyncedIndex && isSameTerm && isSame) return;
+        FailCorrupt(
             CorruptionKind.Missing, files.LogPath(_segments[^1]), _content.Bytes, _content.LastIndex + 1,
-            $"the log had been fsynced up to index {promise.SyncedIndex} of term {promise.Term}, but now ends at {_content.LastIndex}");
+            $"the log had been fsynced up to index {synced.SyncedIndex} of term {synced.Term}, but now ends at {_content.LastIndex}");
     }
 
     private static Segment NewSegment(LogIndex first) =>

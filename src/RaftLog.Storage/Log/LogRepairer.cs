@@ -14,12 +14,12 @@ public sealed class LogRepairer
     private readonly SegmentFiles _files;
     private readonly PayloadPool _pool;
     private volatile SegmentRepair? _repair;
-    private volatile bool _isOver;
+    private volatile bool _isStopped;
 
     internal LogRepairer(PartitionLog log, LogState state, SegmentFiles files, LiveOptions options, PayloadPool pool)
     {
         (_log, _state, _files, _pool) = (log, state, files, pool);
-        Reader = new LogReader(state, files, options, pool) { ReadsRefusedLog = true };
+        Reader = new LogReader(state, files, options, pool) { ReadsCorruptLog = true };
         States = new StateRepair(log, files);
     }
 
@@ -27,7 +27,7 @@ public sealed class LogRepairer
     public bool IsRepairing => _repair is not null;
 
     /// <summary>False once the log is closed, unless it was closed for a repair. Never blocks.</summary>
-    public bool IsAvailable => !_isOver;
+    public bool IsAvailable => !_isStopped;
 
     /// <summary>The stored state machine snapshots, which a repair may make stale.</summary>
     public StateRepair States { get; }
@@ -45,7 +45,7 @@ public sealed class LogRepairer
     {
         lock (Gate)
         {
-            return _isOver ? end : Reader.Scan(from, end, bytesMax, static (in _, _) => true, range =>
+            return _isStopped ? end : Reader.Scan(from, end, bytesMax, static (in _, _) => true, range =>
             {
                 ranges.Add(range);
                 return true;
@@ -74,7 +74,7 @@ public sealed class LogRepairer
             if (index < source.FirstIndex || end is null || !Holds(source, next) || _files.IsSwapping) return null;
             try
             {
-                if (!_log.Rewriter.HasRoomFor(source.WrittenBytes)) return null;
+                if (!_log.Rewriter.HasDiskSpaceFor(source.WrittenBytes)) return null;
                 _log.Rewriter.EndPass();
                 var draft = new SegmentDraft(_files, source, ReadHeader(source) ?? RebuildHeader(source, previous), _log.Options.IndexIntervalBytes);
                 return _repair = new SegmentRepair(this, source, next, end.Value, draft);
@@ -87,11 +87,11 @@ public sealed class LogRepairer
     }
 
     /// <summary>As <see cref="PartitionLog.Discard"/>, but repairs stay possible until the log is closed or discarded again.</summary>
-    public void CloseLog(LogCorruption damage)
+    public void CloseLog(LogCorruption corruption)
     {
         _log.Discard();
-        _log.MarkDamaged(damage);
-        _isOver = false;
+        _log.MarkCorrupt(corruption);
+        _isStopped = false;
     }
 
     /// <summary>Cancels any repair in progress and prevents new repairs, because another log may soon reuse the folder.</summary>
@@ -99,7 +99,7 @@ public sealed class LogRepairer
     {
         lock (Gate)
         {
-            _isOver = true;
+            _isStopped = true;
             _repair?.End();
             if (_state.IsClosed) _files.Dispose();
         }
@@ -116,8 +116,8 @@ public sealed class LogRepairer
         lock (_state.Gate)
         {
             var at = Array.IndexOf(_state.Segments, source);
-            if (_isOver || at < 0 || _state.Segments.ElementAtOrDefault(at + 1) != next) return false;
-            return _state.IsClosed ? source.IsOnDisk : _state.IsSound && next is { IsOnDisk: true };
+            if (_isStopped || at < 0 || _state.Segments.ElementAtOrDefault(at + 1) != next) return false;
+            return _state.IsClosed ? source.IsOnDisk : _state.IsHealthy && next is { IsOnDisk: true };
         }
     }
 
@@ -126,10 +126,10 @@ public sealed class LogRepairer
         if (!_state.IsClosed) return _log.Rewriter.Swap(replacement);
 
         // After the swap, the in-memory state describes the old file, so the log must be reopened.
-        _isOver = true;
+        _isStopped = true;
         _files.Dispose();
-        replacement.Draft.HandOver().Dispose();
-        SegmentSwap.CarryOut(_files, replacement.Draft.Segment.FirstIndex, replacement.Draft.Content.LastIndex + 1);
+        replacement.Draft.DetachFile().Dispose();
+        SegmentSwap.Execute(_files, replacement.Draft.Segment.FirstIndex, replacement.Draft.Content.LastIndex + 1);
         return RewriteStatus.Done;
     }
 
@@ -156,7 +156,7 @@ public sealed class LogRepairer
 
     private uint LastChainOf(Segment segment, Segment next)
     {
-        if (SegmentScan.LoadHints(_files, segment) is { } hints && hints.Bytes == segment.WrittenBytes) return hints.Chain;
+        if (SegmentScan.LoadIndexFiles(_files, segment) is { } hints && hints.Bytes == segment.WrittenBytes) return hints.Chain;
         using var file = _files.Acquire(segment);
         return SegmentScan.LoadWhole(_files, _pool, _log.Options, segment, file.File, next.Start with { Position = segment.WrittenBytes }, _log.Epochs).Chain;
     }

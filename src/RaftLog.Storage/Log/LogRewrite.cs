@@ -52,7 +52,7 @@ public sealed class LogRewrite : IDisposable
         lock (_log.StepGate)
         {
             if (_status != RewriteStatus.More) return _status;
-            _status = RewriteStatus.Overtaken;
+            _status = RewriteStatus.LogChanged;
             try
             {
                 return _status = Advance(bytesMax);
@@ -62,17 +62,17 @@ public sealed class LogRewrite : IDisposable
                 // The source segments were removed during the read.
                 return _status;
             }
-            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Damage.Kind != CorruptionKind.UnsupportedFormat)
+            catch (LogCorruptException e) when (_segmentSkipped is not null && _merge is not null && e.Corruption.Kind != CorruptionKind.UnsupportedFormat)
             {
                 // The draft holds part of the corrupt segment, so the next step starts a new draft.
                 _corrupt.Add(_merge.Sources[^1]);
                 EndMerge();
-                _segmentSkipped(e.Damage);
+                _segmentSkipped(e.Corruption);
                 return _status = RewriteStatus.More;
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
-                return _status = RewriteStatus.NoRoom;
+                return _status = RewriteStatus.NoSpace;
             }
             catch (DiskException e)
             {
@@ -90,7 +90,7 @@ public sealed class LogRewrite : IDisposable
     {
         lock (_log.StepGate)
         {
-            if (_status == RewriteStatus.More) _status = RewriteStatus.Overtaken;
+            if (_status == RewriteStatus.More) _status = RewriteStatus.LogChanged;
             EndMerge();
         }
     }
@@ -100,22 +100,22 @@ public sealed class LogRewrite : IDisposable
         if (DoneEnd >= _end) return RewriteStatus.Done;
         if (_merge is null)
         {
-            if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.Overtaken;
+            if (_log.FindClosed(DoneEnd) is not var (first, second) || first.FirstIndex >= _end) return RewriteStatus.LogChanged;
             if (_corrupt.Contains(first)) return ContinueAt(second);
-            if (_log.OwesSwap) return RewriteStatus.NoRoom;
+            if (_log.HasPendingSwap) return RewriteStatus.NoSpace;
             _grantedBytes = GrantBytes;
             _merge = _log.NewMerge();
             _merge.Open(first, second);
         }
 
-        if (!_log.Holds(_merge)) return RewriteStatus.Overtaken;
+        if (!_log.Holds(_merge)) return RewriteStatus.LogChanged;
         var readBefore = BytesRead;
         do
         {
-            if (!MayGrow(_merge.Draft)) return RewriteStatus.NoRoom;
+            if (!MayGrow(_merge.Draft)) return RewriteStatus.NoSpace;
             if (TakeEntry(_merge)) continue;
             if (_merge.Next.FirstIndex >= _end || _corrupt.Contains(_merge.Next) || !_merge.HasRoomForNext(_mergeSpanMs)) return Finish(_merge);
-            if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.Overtaken;
+            if (_log.FindClosed(_merge.Next.FirstIndex) is not var (source, next) || source != _merge.Next) return RewriteStatus.LogChanged;
             _merge.Open(source, next);
         }
         while (BytesRead - readBefore < bytesMax);
@@ -127,7 +127,7 @@ public sealed class LogRewrite : IDisposable
     {
         if (draft.Content.Bytes < _grantedBytes) return true;
         _grantedBytes = draft.Content.Bytes + GrantBytes;
-        return _log.HasRoomFor(GrantBytes);
+        return _log.HasDiskSpaceFor(GrantBytes);
     }
 
     private bool TakeEntry(SegmentMerge merge)

@@ -21,7 +21,7 @@ public sealed class LogRewriter
     private readonly LogServices _services;
     private LogRewrite? _pass;
     private long _resetsAtBegin;
-    private bool _isOver;
+    private bool _isStopped;
 
     internal LogRewriter(PartitionLog log, LogState state, SegmentFiles files, LogReader reader, LogWriter writer, Lock flushGate, LogServices services) =>
         (_log, _state, _files, _reader, _writer, _flushGate, _services) = (log, state, files, reader, writer, flushGate, services);
@@ -30,7 +30,7 @@ public sealed class LogRewriter
     internal Lock StepGate { get; } = new();
 
     /// <summary>True while a full disk prevents the last swap from completing.</summary>
-    internal bool OwesSwap => _files.IsSwapping;
+    internal bool HasPendingSwap => _files.IsSwapping;
 
     /// <summary>
     /// Returns the exclusive end of the rewritable segments, or the log's first index if there are none. They must be closed, synced, committed and
@@ -59,7 +59,7 @@ public sealed class LogRewriter
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public LogIndex Scan(LogIndex from, LogIndex end, long bytesMax, EntryScanner scanner, Func<LogCorruption, bool>? skips = null)
     {
-        lock (StepGate) return _isOver || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
+        lock (StepGate) return _isStopped || from >= end ? end : _reader.Scan(from, end, bytesMax, scanner, skips);
     }
 
     /// <summary>Begins a pass over the segments that hold a range of entries. Ends any previous pass.</summary>
@@ -81,27 +81,27 @@ public sealed class LogRewriter
     }
 
     /// <summary>Saves compaction progress, best effort. The note is deleted when closed segments are truncated or the log is reset.</summary>
-    /// <param name="note">The bytes.</param>
+    /// <param name="content">The bytes.</param>
     /// <param name="generation">The <see cref="PartitionLog.Generation"/> that the note describes. If it is stale, nothing is saved.</param>
-    public void SaveNote(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Progress, note, generation);
+    public void SaveProgress(ReadOnlySpan<byte> content, long generation) => TrySave(SidecarFile.Progress, content, generation);
 
     /// <summary>Reads the progress note. Returns null if it is missing, corrupt or about to be deleted.</summary>
-    public byte[]? ReadNote() => Read(RewriteNote.Progress);
+    public byte[]? ReadProgress() => Read(SidecarFile.Progress);
 
-    /// <summary>Like <see cref="SaveNote"/>, but for the note that describes the logs this log was copied from. Only a reset deletes it.</summary>
+    /// <summary>Like <see cref="SaveProgress"/>, but for the note that describes the logs this log was copied from. Only a reset deletes it.</summary>
     /// <returns>True if the note is durable.</returns>
-    public bool TrySaveOrigin(ReadOnlySpan<byte> note, long generation) => TrySave(RewriteNote.Origin, note, generation);
+    public bool TrySaveOrigin(ReadOnlySpan<byte> content, long generation) => TrySave(SidecarFile.Origin, content, generation);
 
-    /// <summary>Like <see cref="ReadNote"/>, but for the origin note.</summary>
+    /// <summary>Like <see cref="ReadProgress"/>, but for the origin note.</summary>
     /// <exception cref="StorageFailedException">An I/O error. The note may exist.</exception>
-    public byte[]? ReadOrigin() => Read(RewriteNote.Origin);
+    public byte[]? ReadOrigin() => Read(SidecarFile.Origin);
 
     /// <summary>Stops all rewriting before the log closes. Waits for a running step.</summary>
     internal void End()
     {
         lock (StepGate)
         {
-            _isOver = true;
+            _isStopped = true;
             _pass?.Dispose();
         }
     }
@@ -115,7 +115,7 @@ public sealed class LogRewriter
     internal SegmentMerge NewMerge() => new(_files, _log.Group, _log.Options, _services.Pool);
 
     /// <summary>True if the broker would still accept produce requests after writing this many more bytes.</summary>
-    internal bool HasRoomFor(long bytes)
+    internal bool HasDiskSpaceFor(long bytes)
     {
         var space = _files.Disk.GetSpace();
         return space.Free - bytes >= new DiskSpaceMonitor(_services.FreeDiskBytesMin).ResumeFrom(space.Total);
@@ -129,7 +129,7 @@ public sealed class LogRewriter
     {
         lock (_state.Gate)
         {
-            if (_isOver || _log.Repairer.IsRepairing || !_state.IsSound || _state.Resets != _resetsAtBegin) return null;
+            if (_isStopped || _log.Repairer.IsRepairing || !_state.IsHealthy || _state.Resets != _resetsAtBegin) return null;
             var at = LogState.FindSegment(_state.Segments, index);
             return _state.Segments.AsSpan(at) is [var source, { IsOnDisk: true } next, ..] ? (source, next) : null;
         }
@@ -146,22 +146,22 @@ public sealed class LogRewriter
     {
         lock (_flushGate)
         {
-            if (!_writer.TrySwap(merge)) return RewriteStatus.Overtaken;
+            if (!_writer.TrySwap(merge)) return RewriteStatus.LogChanged;
         }
 
         _log.EvictTailBelow(merge.Next.FirstIndex);
-        if (_log.Failure is not null) return RewriteStatus.Overtaken;
-        if (!OwesSwap) return RewriteStatus.Done;
+        if (_log.Failure is not null) return RewriteStatus.LogChanged;
+        if (!HasPendingSwap) return RewriteStatus.Done;
         _log.RetryAfterDiskFull();
-        return RewriteStatus.NoRoom;
+        return RewriteStatus.NoSpace;
     }
 
-    private bool TrySave(RewriteNote file, ReadOnlySpan<byte> note, long generation)
+    private bool TrySave(SidecarFile file, ReadOnlySpan<byte> content, long generation)
     {
-        lock (_flushGate) return GenerationOfFolder() == generation && file.TryWrite(_files, note);
+        lock (_flushGate) return GenerationOfFolder() == generation && file.TryWrite(_files, content);
     }
 
-    private byte[]? Read(RewriteNote file) => GenerationOfFolder() is null ? null : file.TryRead(_files);
+    private byte[]? Read(SidecarFile file) => GenerationOfFolder() is null ? null : file.TryRead(_files);
 
     /// <summary>Null when the folder is no longer this log's, or a reset is about to empty it.</summary>
     private long? GenerationOfFolder()

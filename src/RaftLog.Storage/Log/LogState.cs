@@ -73,7 +73,7 @@ internal sealed class LogState
 
     public StorageFailedException? Failure { get; set; }
 
-    public LogCorruption? Damage { get; set; }
+    public LogCorruption? Corruption { get; set; }
 
     /// <summary>The last index that may be acknowledged. Set under the gate, read by any thread.</summary>
     public LogIndex AckableIndex
@@ -84,7 +84,7 @@ internal sealed class LogState
 
     public Segment ActiveSegment => Segments[^1];
 
-    public bool IsSound => !IsClosed && Failure is null && Damage is null;
+    public bool IsHealthy => !IsClosed && Failure is null && Corruption is null;
 
     /// <summary>The segment that holds <paramref name="index"/>, or the first one.</summary>
     public static int FindSegment(Segment[] segments, LogIndex index)
@@ -120,14 +120,14 @@ internal sealed class LogState
     public int PositionOf(ISegmentReplacement merge)
     {
         var at = Array.IndexOf(Segments, merge.Sources[0]);
-        return IsSound && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
+        return IsHealthy && at >= 0 && Array.IndexOf(Segments, merge.Next, at) == at + merge.Sources.Count ? at : -1;
     }
 
     /// <summary>Adds <paramref name="entry"/> at the logical end. Returns the bytes to charge to the tail cache. Requires the gate.</summary>
     public long Append(in LogEntry entry)
     {
         CheckContinues(entry);
-        Note(entry);
+        TrackAppend(entry);
         Tail.Add(entry);
         return TailCache.ChargeOf(entry);
     }
@@ -138,12 +138,12 @@ internal sealed class LogState
         Invariant.Check(entry.BaseOffset == EndOffset);
         Invariant.Check(entry.Term >= LastTerm);
         Invariant.Check(entry.IndexSpan >= 1 && entry.RecordSpan >= 0);
-        if (entry.Kind == EntryKind.Data) Invariant.Check(BatchFields.Agrees(entry, entry.PayloadSpan));
+        if (entry.Kind == EntryKind.Data) Invariant.Check(BatchFields.MatchesEntry(entry, entry.PayloadSpan));
         else Invariant.Check(entry.Kind == EntryKind.Gap || (entry.RecordSpan == 0 && entry.Kind is > EntryKind.Data and < EntryKind.Gap));
     }
 
     /// <summary>Moves the logical end past <paramref name="entry"/> (with the gate held).</summary>
-    private void Note(in LogEntry entry)
+    private void TrackAppend(in LogEntry entry)
     {
         if (entry.Term > LastTerm) Epochs = Epochs.With(entry.Term, entry.Index, entry.BaseOffset);
         (LastIndex, EndOffset, LastTerm) = (entry.LastIndex, entry.EndOffset, entry.Term);
@@ -151,6 +151,6 @@ internal sealed class LogState
             Configurations.Add(new ConfigurationEntry(entry.Index, entry.PayloadSpan.ToArray()));
         var active = ActiveSegment;
         if (active.CreatedTimeMs == 0) active.CreatedTimeMs = entry.AppendTimeMs;
-        active.Note(entry);
+        active.TrackAppend(entry);
     }
 }

@@ -27,7 +27,7 @@ internal sealed partial class LogWriter
 
     /// <summary>
     /// Starts a background fsync, or returns null if none is due. Requires the flush gate. The same thread must then release the gate and call
-    /// <see cref="SyncBeside"/>.
+    /// <see cref="SyncInBackground"/>.
     /// </summary>
     public SyncPoint? BeginSync()
     {
@@ -43,7 +43,7 @@ internal sealed partial class LogWriter
     }
 
     /// <summary>Runs the fsync while other threads may append. Never throws.</summary>
-    public void SyncBeside(SyncPoint point)
+    public void SyncInBackground(SyncPoint point)
     {
         try
         {
@@ -71,13 +71,13 @@ internal sealed partial class LogWriter
         }
 
         if (_epochOfSync != _syncEpoch) return;
-        store.NoteSynced(point.Checkpoint);
+        store.RecordSynced(point.Checkpoint);
         SetUnsynced(_unsyncedBytes - point.Bytes);
         _bytesSinceCheckpoint = point.Index is null ? _bytesSinceCheckpoint + point.Bytes : 0;
     }
 
     /// <summary>Waits for any background fsync and discards its result. Requires the flush gate.</summary>
-    public void GiveUp()
+    public void AbandonSync()
     {
         lock (_syncing) _syncFailure = null;
         _syncEpoch++;

@@ -16,18 +16,18 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     private ILogObserver? _observer;
     private long _bytesSinceCheckpoint;
     private bool _isDiskFull;
-    private bool _isCutOwed;
+    private bool _isTruncationPending;
     private long _unsyncedBytes;
     private long _unsyncedSinceMs = -1;
     private bool _syncRequested;
-    private bool _syncComesFirst;
+    private bool _mustSyncBeforeAck;
     private bool _checkpointRequested;
 
     /// <summary>Bytes written and not yet synced.</summary>
     public long UnsyncedBytes => Volatile.Read(ref _unsyncedBytes);
 
     /// <summary>As <see cref="IFlushable.BacklogBytes"/>.</summary>
-    public long BacklogBytes => store.Share.IsHeavy ? state.Queue.PendingBytes : 0;
+    public long BacklogBytes => store.Pacer.IsHighVolume ? state.Queue.PendingBytes : 0;
 
     /// <summary>The last index written to the file system. Exact only while no operation is queued or in progress.</summary>
     public LogIndex WrittenIndex => store.WrittenIndex;
@@ -71,7 +71,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            return appendsOnly ? LeaveToFlusher() : StayPending(full);
+            return appendsOnly ? LeaveToFlusher() : StallWrites(full);
         }
         catch (Exception exception)
         {
@@ -113,11 +113,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
             WaitForSync();
             if (state.Failure is not null || !state.Queue.IsEmpty) return false;
             SyncWritten();
-            Report();
+            ReportAckable();
             store.WriteRebuiltIndexes();
             if (!store.HasActive) return true;
             store.WriteActiveIndex();
-            GiveRoomBack();
+            ReleasePadding();
             return true;
         }
         catch (Exception exception) when (exception is DiskException or StorageFailedException)
@@ -128,11 +128,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>Truncates the preallocated space, so that the file length matches the checkpoint and the next startup needs no scan.</summary>
-    private void GiveRoomBack()
+    private void ReleasePadding()
     {
         try
         {
-            store.CutRoom();
+            store.TruncatePadding();
         }
         catch (DiskException full) when (full.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
@@ -143,20 +143,20 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     private bool FlushOrThrow()
     {
         store.FinishSwap();
-        if (_isCutOwed)
+        if (_isTruncationPending)
         {
-            store.CutUnfinishedWrite();
-            _isCutOwed = false;
+            store.TruncatePartialWrite();
+            _isTruncationPending = false;
         }
 
         var written = 0L;
-        var bytesMax = store.Share.IsSliced ? FsyncScheduler.SliceBytesMin : FlushBytesMax;
-        while (written < bytesMax && TakeOperation() is { } operation) written += CarryOut(operation);
+        var bytesMax = store.Pacer.IsSliced ? FsyncScheduler.SliceBytesMin : FlushBytesMax;
+        while (written < bytesMax && TakeOperation() is { } operation) written += Execute(operation);
 
         // Memory mode acknowledges right after the write. The fsync only limits the data that a power failure can lose.
-        if (options.Current.SyncMode == SyncMode.Memory && !_syncComesFirst) Report();
+        if (options.Current.SyncMode == SyncMode.Memory && !_mustSyncBeforeAck) ReportAckable();
         if (SyncIsDue()) SyncWritten();
-        Report();
+        ReportAckable();
         if (_isDiskFull)
         {
             _isDiskFull = false;
@@ -174,9 +174,9 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     private bool WriteAppendsOrThrow()
     {
         if (!store.HasActive || store.IsActiveEvicted || _isDiskFull) return true;
-        while (TakeAppend() is { } append) CarryOut(append);
-        if (_syncComesFirst) return true;
-        Report();
+        while (TakeAppend() is { } append) Execute(append);
+        if (_mustSyncBeforeAck) return true;
+        ReportAckable();
         lock (state.Gate) return SyncIsDue() || !state.Queue.IsEmpty || state.TrimTarget is not null;
     }
 
@@ -190,7 +190,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         lock (state.Gate) return state.HoldsWrites ? null : state.Queue.Take();
     }
 
-    private long CarryOut(LogOperation operation)
+    private long Execute(LogOperation operation)
     {
         if (operation is not AppendOperation) WaitForSync();
         var bytes = 0L;
@@ -201,20 +201,20 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
                 break;
             case TruncateOperation truncate:
                 store.Truncate(truncate);
-                NothingIsUnsynced();
+                MarkAllSynced();
                 break;
             case RollOperation roll:
                 // Finish any trim first. The new snapshot omits the trimmed terms, so recovery must not find the trimmed segments.
                 store.Trim();
 
                 // Always sync: the next segment's header records this segment's length, and an earlier length change may be unsynced.
-                store.CutRoom();
-                SyncWritten(evenIfNothingIs: true);
+                store.TruncatePadding();
+                SyncWritten(force: true);
                 store.Roll(roll);
                 break;
             case ResetOperation reset:
                 // Clear the count first: a full disk may interrupt the reset and leave no file to sync.
-                NothingIsUnsynced();
+                MarkAllSynced();
                 store.Reset(reset);
                 break;
             default:
@@ -234,13 +234,13 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         // among the old voters.
         foreach (ref readonly var entry in System.Runtime.InteropServices.CollectionsMarshal.AsSpan(append.Entries))
         {
-            if (entry.Kind == EntryKind.Configuration) _syncComesFirst = true;
+            if (entry.Kind == EntryKind.Configuration) _mustSyncBeforeAck = true;
 
             // Sync a term's first entry too: the election floor assumes that a reported term survives a power failure (ADR 0028).
-            _syncComesFirst |= entry.Kind == EntryKind.NoOp;
+            _mustSyncBeforeAck |= entry.Kind == EntryKind.NoOp;
 
             // Sync transaction markers too. A lost marker is never resent, so its transaction would stay open or merge with the producer's next.
-            _syncComesFirst |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
+            _mustSyncBeforeAck |= entry.Kind == EntryKind.Data && new RecordBatchHeader(entry.PayloadSpan).IsControl;
         }
 
         using var encoder = new EntryEncoder();
@@ -248,11 +248,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
         {
             store.Write(append, encoder);
             SetUnsynced(_unsyncedBytes + encoder.Bytes);
-            if (!store.Share.IsSliceNearlyFull) continue;
+            if (!store.Pacer.IsSliceNearlyFull) continue;
 
             // Report after each slice. A burst of responses would trigger a burst of new batches, and starve the socket thread's other clients.
             SyncWritten();
-            Report();
+            ReportAckable();
         }
 
         return bytes;
@@ -260,20 +260,20 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
 
     /// <summary>True if the written data must be synced before the writer continues.</summary>
     private bool SyncIsDue() => _unsyncedBytes > 0
-        && (options.Current.SyncMode == SyncMode.Durable || _syncComesFirst || _unsyncedBytes >= LateSyncsMax * options.Current.BackgroundSyncBytes);
+        && (options.Current.SyncMode == SyncMode.Durable || _mustSyncBeforeAck || _unsyncedBytes >= LateSyncsMax * options.Current.BackgroundSyncBytes);
 
-    private void SyncWritten(bool evenIfNothingIs = false)
+    private void SyncWritten(bool force = false)
     {
-        if (_unsyncedBytes == 0 && !evenIfNothingIs) return;
+        if (_unsyncedBytes == 0 && !force) return;
         WaitForSync();
         store.Sync();
         _bytesSinceCheckpoint += _unsyncedBytes;
-        NothingIsUnsynced();
-        _syncComesFirst = false;
+        MarkAllSynced();
+        _mustSyncBeforeAck = false;
         Volatile.Write(ref _syncRequested, false);
     }
 
-    private void NothingIsUnsynced()
+    private void MarkAllSynced()
     {
         _syncEpoch++;
         SetUnsynced(0);
@@ -282,7 +282,7 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     private void SetUnsynced(long bytes) => Volatile.Write(ref _unsyncedBytes, bytes);
 
     /// <summary>Reports the ackable index to the observer, if it has advanced.</summary>
-    private void Report()
+    private void ReportAckable()
     {
         LogIndex ackable;
         Term term;
@@ -308,19 +308,19 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>Handles a full disk: syncs and reports the written entries, and keeps the rest queued for a retry.</summary>
-    private bool StayPending(DiskException cause)
+    private bool StallWrites(DiskException cause)
     {
         lock (state.Gate) state.Queue.PutBack();
         try
         {
             WaitForSync();
-            _isCutOwed = !TryCutUnfinishedWrite();
+            _isTruncationPending = !TryTruncatePartialWrite();
 
             // Deleting trimmed segments may free enough room.
             if (TryTrim() > 0) return true;
             if (cause.Failure == DiskFailure.Full && TryUseReserve()) return true;
             if (SyncIsDue()) SyncWritten();
-            Report();
+            ReportAckable();
         }
         catch (Exception exception)
         {
@@ -345,11 +345,11 @@ internal sealed partial class LogWriter(LogState state, SegmentFiles files, Segm
     }
 
     /// <summary>Truncates a partial write. Returns false if disk space or file descriptors are still exhausted.</summary>
-    private bool TryCutUnfinishedWrite()
+    private bool TryTruncatePartialWrite()
     {
         try
         {
-            store.CutUnfinishedWrite();
+            store.TruncatePartialWrite();
             return true;
         }
         catch (DiskException exception) when (exception.Failure is DiskFailure.Full or DiskFailure.Resources)

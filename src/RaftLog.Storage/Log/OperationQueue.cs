@@ -12,7 +12,7 @@ internal sealed class OperationQueue
     private const long AppendBytesMax = 4 << 20;
 
     private readonly LinkedList<LogOperation> _operations = new();
-    private bool _firstIsInHand;
+    private bool _isFirstInFlight;
 
     public bool IsEmpty => _operations.Count == 0;
 
@@ -56,7 +56,7 @@ internal sealed class OperationQueue
     {
         for (var i = 0; i < entries.Length; i++)
         {
-            if (_operations.Last?.Value is not AppendOperation append || append.Bytes >= AppendBytesMax || IsInHand(append))
+            if (_operations.Last?.Value is not AppendOperation append || append.Bytes >= AppendBytesMax || IsInFlight(append))
                 _operations.AddLast(append = new AppendOperation(entries.Length - i));
             append.Add(entries[i]);
             PendingBytes += EntryHeader.Length + entries[i].PayloadLength;
@@ -68,28 +68,28 @@ internal sealed class OperationQueue
     /// <summary>Removes queued work that a truncation would undo, except the operation in progress.</summary>
     public void TruncateFrom(LogIndex index)
     {
-        while (_operations.Last?.Value is { } last && !IsInHand(last) && Undo(last, index)) _operations.RemoveLast();
+        while (_operations.Last?.Value is { } last && !IsInFlight(last) && Undo(last, index)) _operations.RemoveLast();
     }
 
     /// <summary>Discards all operations except the one in progress.</summary>
     public void Clear()
     {
-        while (_operations.Last?.Value is { } last && !IsInHand(last)) Discard(last);
+        while (_operations.Last?.Value is { } last && !IsInFlight(last)) Discard(last);
     }
 
     /// <summary>Returns the oldest operation and marks it as in progress.</summary>
     public LogOperation? Take()
     {
-        Invariant.Check(!_firstIsInHand);
-        _firstIsInHand = _operations.First is not null;
+        Invariant.Check(!_isFirstInFlight);
+        _isFirstInFlight = _operations.First is not null;
         return _operations.First?.Value;
     }
 
     /// <summary>Removes the operation in progress, which has completed.</summary>
     public void Complete()
     {
-        Invariant.Check(_firstIsInHand);
-        _firstIsInHand = false;
+        Invariant.Check(_isFirstInFlight);
+        _isFirstInFlight = false;
         Invariant.Check(_operations.First is { Value: not AppendOperation { Count: > 0 } });
         _operations.RemoveFirst();
     }
@@ -97,7 +97,7 @@ internal sealed class OperationQueue
     /// <summary>Returns the incomplete operation in progress to the front of the queue.</summary>
     public void PutBack()
     {
-        _firstIsInHand = false;
+        _isFirstInFlight = false;
         if (_operations.First?.Value is not AppendOperation append) return;
 
         // Drop entries that were truncated in the meantime, so that they take no space on a full disk.
@@ -115,7 +115,7 @@ internal sealed class OperationQueue
         PendingBytes -= before - append.Bytes;
     }
 
-    private bool IsInHand(LogOperation operation) => _firstIsInHand && ReferenceEquals(_operations.First!.Value, operation);
+    private bool IsInFlight(LogOperation operation) => _isFirstInFlight && ReferenceEquals(_operations.First!.Value, operation);
 
     /// <summary>Applies a truncation to <paramref name="operation"/>. Returns true if nothing of the operation remains.</summary>
     private bool Undo(LogOperation operation, LogIndex index)

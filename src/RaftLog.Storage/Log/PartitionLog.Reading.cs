@@ -48,14 +48,14 @@ public sealed partial class PartitionLog
     /// <summary>Visits every entry from <paramref name="from"/> to the end in order, to rebuild state from. Blocks.</summary>
     /// <param name="from">The first index.</param>
     /// <param name="visitor">Called for each entry.</param>
-    /// <param name="damageMet">Called for each skipped corrupt range. If null, corruption throws.</param>
+    /// <param name="onCorruption">Called for each skipped corrupt range. If null, corruption throws.</param>
     /// <returns>The index after the last one visited.</returns>
-    /// <exception cref="LogCorruptException">An entry is corrupt and <c>damageMet</c> is null.</exception>
+    /// <exception cref="LogCorruptException">An entry is corrupt and <c>onCorruption</c> is null.</exception>
     /// <exception cref="StorageFailedException">An I/O error.</exception>
-    public LogIndex Replay(LogIndex from, EntryVisitor visitor, Action<LogCorruption>? damageMet = null)
+    public LogIndex Replay(LogIndex from, EntryVisitor visitor, Action<LogCorruption>? onCorruption = null)
     {
         var last = LastIndex;
-        var next = _reader.Replay(LogIndex.Max(from, FirstIndex), last, visitor, damageMet);
+        var next = _reader.Replay(LogIndex.Max(from, FirstIndex), last, visitor, onCorruption);
         using var lease = new EntryLease();
         while (next <= last && TryReadTailEntries(next, last, SegmentScan.ScanBytes, lease) == LogReadStatus.Hit)
         {

@@ -64,15 +64,15 @@ public sealed partial class PartitionLog
     /// <summary>True if the segment's size, age or index size requires a <see cref="Roll"/> before the next append (pump).</summary>
     /// <param name="payloadBytes">The entry's payload size, plus the full size of any entries that will be appended before it.</param>
     /// <param name="nowMs">The wall clock, for the segment's age.</param>
-    /// <param name="forgetsAll">True if the entry makes all earlier entries obsolete. Rolling lets their segments be deleted.</param>
+    /// <param name="trimsWholeLog">True if the entry makes all earlier entries obsolete. Rolling lets their segments be deleted.</param>
     /// <param name="timestampMs">The batch's largest timestamp; -1 if its records have none; null if the entry is not a batch.</param>
-    public bool ShouldRollBefore(long payloadBytes, long nowMs, bool forgetsAll = false, long? timestampMs = null)
+    public bool ShouldRollBefore(long payloadBytes, long nowMs, bool trimsWholeLog = false, long? timestampMs = null)
     {
         lock (_state.Gate)
         {
             var active = _state.ActiveSegment;
             if (LastIndex < active.FirstIndex) return false;
-            if (forgetsAll) return true;
+            if (trimsWholeLog) return true;
             if (active.LogicalBytes + EntryHeaderBytes + payloadBytes > _options.Current.SegmentBytes) return true;
             if (active.Index is { } index && index.EncodedBytes >= _options.Current.SegmentIndexBytes) return true;
             return RollAge.IsReached(active, Group, _options.Current, timestampMs, nowMs);

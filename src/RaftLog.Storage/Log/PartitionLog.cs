@@ -17,7 +17,7 @@ public sealed partial class PartitionLog : IFlushable
     /// <summary>The size of an entry header, in bytes.</summary>
     public const int EntryHeaderBytes = EntryHeader.Length;
 
-    private const long WrittenHereBytesMax = 64 << 10;
+    private const long InlineWriteBytesMax = 64 << 10;
 
     private readonly LogState _state;
     private readonly SegmentFiles _files;
@@ -33,11 +33,11 @@ public sealed partial class PartitionLog : IFlushable
 
     private bool _hasAppended;
 
-    private PartitionLog(SegmentFiles files, RaftGroupId group, LogOptions options, LogServices services, LogCheckpoint? checkpoint, in LogRecovery.Found found)
+    private PartitionLog(SegmentFiles files, RaftGroupId group, LogOptions options, LogServices services, LogCheckpoint? checkpoint, in LogRecovery.Result found)
     {
         (_files, _options, _services, Group) = (files, new LiveOptions(options), services, group);
-        Segment[] segments = found.Damage is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
-        _state = new LogState { Segments = segments, Damage = found.Damage };
+        Segment[] segments = found.Corruption is null && found.Segments.Count > 0 ? [.. found.Segments] : [FirstSegment()];
+        _state = new LogState { Segments = segments, Corruption = found.Corruption };
         var store = new SegmentStore(_state, files, group, _options, services, segments[0]);
         _writer = new LogWriter(_state, files, store, _options, services.Reserve);
         _reader = new LogReader(_state, files, _options, services.Pool);
@@ -46,8 +46,8 @@ public sealed partial class PartitionLog : IFlushable
         _stateFiles = new StateFiles(files, group);
         Rewriter = new LogRewriter(this, _state, files, _reader, _writer, _flushGate, services);
         Repairer = new LogRepairer(this, _state, files, _options, services.Pool);
-        if (found.Damage is not null) _state.Synced = checkpoint; // may be the only evidence of a lost tail
-        if (found.Damage is not null || found.Content is not { } content) return;
+        if (found.Corruption is not null) _state.Synced = checkpoint; // may be the only evidence of a lost tail
+        if (found.Corruption is not null || found.Content is not { } content) return;
         store.Restore(found.Segments, content, found.Active!); // recovered with the content
         files.SetActive(found.Active);
         var first = segments[0];
@@ -109,7 +109,7 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>The corruption that makes the log unusable until <see cref="ResetTo"/>; null if none.</summary>
-    public LogCorruption? Damage => _state.Damage;
+    public LogCorruption? Corruption => _state.Corruption;
 
     /// <summary>The error that permanently stopped writes to this instance; null if none.</summary>
     public StorageFailedException? Failure => _state.Failure;
@@ -163,16 +163,16 @@ public sealed partial class PartitionLog : IFlushable
         {
             HasSegments = found.Segments.Count > 0,
             Log = new PartitionLog(files, group, options, services, checkpoint, found),
-            Verdict = found.Damage is not null ? RecoveryOutcome.Corrupt
-                : found.BytesCut > 0 ? RecoveryOutcome.TornTail
+            Outcome = found.Corruption is not null ? RecoveryOutcome.Corrupt
+                : found.BytesTruncated > 0 ? RecoveryOutcome.TornTail
                 : RecoveryOutcome.Clean,
-            BytesCut = found.BytesCut,
-            Damage = found.Damage,
-            PassedOver = found.PassedOver,
-            HasGivenUpEnd = found.HasGivenUpEnd,
+            BytesTruncated = found.BytesTruncated,
+            Corruption = found.Corruption,
+            SkippedRanges = found.SkippedRanges,
+            HasDiscardedTail = found.HasDiscardedTail,
             MayLackConfiguration = found.MayLackConfiguration,
-            Configurations = found.Damage is null or { Kind: CorruptionKind.UnreadableEnd } || tolerance != CorruptionTolerance.None ? found.Configurations : [],
-            LatestSnapshot = found.Damage is null ? found.LatestSnapshot : null,
+            Configurations = found.Corruption is null or { Kind: CorruptionKind.UnreadableEnd } || tolerance != CorruptionTolerance.None ? found.Configurations : [],
+            LatestSnapshot = found.Corruption is null ? found.LatestSnapshot : null,
         };
     }
 
@@ -265,14 +265,14 @@ public sealed partial class PartitionLog : IFlushable
     /// Starts writing the appended entries (pump). In memory mode, small appends are copied to the page cache inline, because waking a flusher thread
     /// costs several times more. If the kernel might throttle the write, a flusher thread does it anyway.
     /// </summary>
-    /// <param name="mayWriteHere">False on a thread that must never risk blocking.</param>
-    public void WriteAppended(bool mayWriteHere = true)
+    /// <param name="mayWriteInline">False on a thread that must never risk blocking.</param>
+    public void WriteAppended(bool mayWriteInline = true)
     {
         if (!_hasAppended) return;
         _hasAppended = false;
         var more = true;
-        if (_options.Current.SyncMode == SyncMode.Memory && PendingBytes <= WrittenHereBytesMax
-            && mayWriteHere && _services.Scheduler.TakesSmallWritesAtOnce && _flushGate.TryEnter())
+        if (_options.Current.SyncMode == SyncMode.Memory && PendingBytes <= InlineWriteBytesMax
+            && mayWriteInline && _services.Scheduler.AllowsInlineWrites && _flushGate.TryEnter())
         {
             var began = Stopwatch.GetTimestamp();
             try
@@ -284,7 +284,7 @@ public sealed partial class PartitionLog : IFlushable
                 _flushGate.Exit();
             }
 
-            _services.Scheduler.SmallWriteTook(Stopwatch.GetElapsedTime(began));
+            _services.Scheduler.RecordInlineWrite(Stopwatch.GetElapsedTime(began));
         }
 
         if (more) _services.Scheduler.Schedule(this);
@@ -325,7 +325,7 @@ public sealed partial class PartitionLog : IFlushable
             _state.LastTerm = TermAt(index - 1);
             _state.Rewrites++;
             _state.Generation++;
-            ForgetUnwritten(index, endOffset);
+            QueueTruncation(index, endOffset);
             _state.DiskEnd = LogIndex.Min(_state.DiskEnd, index);
             _state.AckableIndex = LogIndex.Min(_state.AckableIndex, index - 1);
         }
@@ -384,7 +384,7 @@ public sealed partial class PartitionLog : IFlushable
             _state.DiskEnd = next.FirstIndex;
             _state.AckableIndex = LogIndex.Zero;
             _state.TrimTarget = null;
-            _state.Damage = null;
+            _state.Corruption = null;
             _state.Resets++;
             _state.Rewrites++;
             _state.Generation++;
@@ -396,9 +396,9 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>Marks the log corrupt after a read or the scrubber found bad data. Only <see cref="ResetTo"/> is then allowed (pump).</summary>
-    public void MarkDamaged(LogCorruption damage)
+    public void MarkCorrupt(LogCorruption corruption)
     {
-        lock (_state.Gate) _state.Damage ??= damage;
+        lock (_state.Gate) _state.Corruption ??= corruption;
     }
 
     /// <summary>The configurations the log knows, by ascending index; the last one is in force (pump).</summary>
@@ -456,7 +456,7 @@ public sealed partial class PartitionLog : IFlushable
     {
         Rewriter.End();
         Repairer.End();
-        lock (_flushGate) return (!_state.IsClosed && FinishAndClose()) || _state.Damage is not null ? TakeCheckpoint() : null;
+        lock (_flushGate) return (!_state.IsClosed && FinishAndClose()) || _state.Corruption is not null ? TakeCheckpoint() : null;
     }
 
     /// <summary>
@@ -470,7 +470,7 @@ public sealed partial class PartitionLog : IFlushable
         lock (_flushGate)
         {
             if (_state.IsClosed) return;
-            _writer.GiveUp();
+            _writer.AbandonSync();
             CloseFiles();
         }
     }
@@ -532,10 +532,10 @@ public sealed partial class PartitionLog : IFlushable
     };
 
     private void CheckWritable() =>
-        Invariant.Check(!_state.IsClosed && _state.Damage is null);
+        Invariant.Check(!_state.IsClosed && _state.Corruption is null);
 
     /// <summary>Cancels queued writes, and queues a truncation for entries that the flusher has already taken. Requires the gate.</summary>
-    private void ForgetUnwritten(LogIndex index, Offset endOffset)
+    private void QueueTruncation(LogIndex index, Offset endOffset)
     {
         _state.Queue.TruncateFrom(index);
         var lastOnDisk = _state.Queue.LastIndexAfter ?? _writer.WrittenIndex;
@@ -543,11 +543,11 @@ public sealed partial class PartitionLog : IFlushable
     }
 
     /// <summary>Returns the last two configurations, because a truncation may revert to the earlier one.</summary>
-    private List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? inForce)
+    private List<ConfigurationEntry> LastConfigurations(ConfigurationEntry? current)
     {
         var known = _state.Configurations;
-        if (inForce is null) return known[Math.Max(0, known.Count - 2)..];
-        var before = known.FindLast(configuration => configuration.Index < inForce.Index);
-        return before is null ? [inForce] : [before, inForce];
+        if (current is null) return known[Math.Max(0, known.Count - 2)..];
+        var before = known.FindLast(configuration => configuration.Index < current.Index);
+        return before is null ? [current] : [before, current];
     }
 }

@@ -3,26 +3,26 @@ namespace RaftLog.Storage.Log;
 /// <summary>The result of opening and recovering a log.</summary>
 public sealed record RecoveredLog
 {
-    /// <summary>The log. If <see cref="Verdict"/> is corrupt, only <see cref="PartitionLog.ResetTo"/> is allowed.</summary>
+    /// <summary>The log. If <see cref="Outcome"/> is corrupt, only <see cref="PartitionLog.ResetTo"/> is allowed.</summary>
     public required PartitionLog Log { get; init; }
 
     /// <summary>Whether the log was clean, had a torn tail, or is corrupt.</summary>
-    public required RecoveryOutcome Verdict { get; init; }
+    public required RecoveryOutcome Outcome { get; init; }
 
     /// <summary>True if segment files exist, even empty ones. A segment's name and header are durable before its first entry is written.</summary>
     public required bool HasSegments { get; init; }
 
     /// <summary>The size of the truncated torn tail.</summary>
-    public long BytesCut { get; init; }
+    public long BytesTruncated { get; init; }
 
-    /// <summary>The corruption, if <see cref="Verdict"/> is corrupt.</summary>
-    public LogCorruption? Damage { get; init; }
+    /// <summary>The corruption, if <see cref="Outcome"/> is corrupt.</summary>
+    public LogCorruption? Corruption { get; init; }
 
     /// <summary>The corrupt ranges that recovery skipped; empty unless the tolerance allows them.</summary>
-    public IReadOnlyList<LogCorruption> PassedOver { get; init; } = [];
+    public IReadOnlyList<LogCorruption> SkippedRanges { get; init; } = [];
 
     /// <summary>True if a lost tail was truncated. The replica may have acknowledged the lost entries.</summary>
-    public bool HasGivenUpEnd { get; init; }
+    public bool HasDiscardedTail { get; init; }
 
     /// <summary>True if corruption may have hidden the latest configuration from <see cref="Configurations"/>.</summary>
     public bool MayLackConfiguration { get; init; }

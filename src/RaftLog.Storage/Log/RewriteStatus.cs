@@ -10,8 +10,8 @@ public enum RewriteStatus : byte
     Done,
 
     /// <summary>The source segments were trimmed, or the log was reset or closed.</summary>
-    Overtaken,
+    LogChanged,
 
     /// <summary>Another segment would not fit without using the disk reserve, or file descriptors are exhausted.</summary>
-    NoRoom,
+    NoSpace,
 }

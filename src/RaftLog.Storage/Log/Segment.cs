@@ -46,7 +46,7 @@ internal sealed class Segment
     public SparseIndex? Index { get; set; }
 
     /// <summary>Sampled index rows of a rewritten segment, kept in memory for size estimates. Gaps make the average entry size unreliable.</summary>
-    public SparseRow[] Landmarks { get; set; } = [];
+    public SparseRow[] IndexSamples { get; set; } = [];
 
     /// <summary>The seed of the first entry's chain; known once the file exists.</summary>
     public uint ChainSeed { get; set; }
@@ -65,7 +65,7 @@ internal sealed class Segment
     public bool HasIndexFile { get; set; }
 
     /// <summary>Updates the size and the timestamps for an appended entry.</summary>
-    public void Note(in LogEntry entry)
+    public void TrackAppend(in LogEntry entry)
     {
         LogicalBytes += EntryHeader.Length + entry.PayloadLength;
         LastAppendTimeMs = entry.AppendTimeMs;
@@ -77,7 +77,7 @@ internal sealed class Segment
     }
 
     /// <summary>Copies the timestamps from the segment's scanned content.</summary>
-    public void TakeTimes(SegmentContent content) =>
+    public void CopyTimestamps(SegmentContent content) =>
         (MaxTimestampMs, LastAppendTimeMs, LastUntimedMs) = (content.MaxTimestampMs, content.LastAppendTimeMs, content.LastUntimedMs);
 
     /// <summary>

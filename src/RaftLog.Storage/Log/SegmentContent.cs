@@ -64,7 +64,7 @@ internal sealed class SegmentContent
     public void Observe(in EntryHeader header, long maxTimestampMs, int indexIntervalBytes)
     {
         Index.Observe(End with { Index = header.Index }, MaxTimestampMs, indexIntervalBytes);
-        NoteTerm(header.Term, header.Index, header.BaseOffset);
+        RecordTerm(header.Term, header.Index, header.BaseOffset);
         if (header.Kind == EntryKind.Configuration) ConfigurationPositions.Add(Bytes);
         (LastIndex, EndOffset) = (header.LastIndex, header.EndOffset);
         (LastAppendTimeMs, Chain) = (header.AppendTimeMs, header.HeaderCrc);
@@ -74,7 +74,7 @@ internal sealed class SegmentContent
     }
 
     /// <summary>Records the start of a new term, if the entry's term is higher than the previous entry's.</summary>
-    public void NoteTerm(Term term, LogIndex index, Offset offset)
+    public void RecordTerm(Term term, LogIndex index, Offset offset)
     {
         if (term <= LastTerm) return;
         Epochs = Epochs.With(term, index, offset);

@@ -63,7 +63,7 @@ internal sealed class SegmentDraft : IDisposable
     }
 
     /// <summary>Adds an omitted entry to a gap. A gap never spans terms, so that the term of each index stays known (Raft §5.3).</summary>
-    public void LeaveOut(in LogEntry entry)
+    public void AddToGap(in LogEntry entry)
     {
         if (_gap is { } gap && gap.Term == entry.Term && (long)gap.IndexSpan + entry.IndexSpan <= int.MaxValue)
         {
@@ -94,12 +94,12 @@ internal sealed class SegmentDraft : IDisposable
         File.SyncData();
         Segment.LogicalBytes = Segment.WrittenBytes = Content.Bytes;
         Segment.Index = Content.Index;
-        Segment.Landmarks = SizeEstimate.LandmarksOf(Content.Index);
-        Segment.TakeTimes(Content);
+        Segment.IndexSamples = SizeEstimate.SampleIndex(Content.Index);
+        Segment.CopyTimestamps(Content);
     }
 
     /// <summary>Transfers ownership of the file to the log.</summary>
-    public SharedFile HandOver()
+    public SharedFile DetachFile()
     {
         var shared = new SharedFile(Segment, File);
         _file = null;

@@ -56,7 +56,7 @@ internal sealed record SegmentHeader
     public bool FollowsLostEnd { get; init; }
 
     /// <summary>True if this header was reconstructed because the stored header is corrupt. It then does not describe the previous segment.</summary>
-    public bool IsMadeUp { get; init; }
+    public bool IsReconstructed { get; init; }
 
     /// <summary>Null unless compaction or a repair has written the segment.</summary>
     public RewriteMark? Rewrite { get; init; }
@@ -118,8 +118,8 @@ internal sealed record SegmentHeader
     public static SegmentHeader? TryRead(IDiskFile file, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
         Span<byte> bytes = stackalloc byte[Length];
-        var header = TryRead(bytes[..BlockwiseRead.Read(file, bytes, 0, out var isWhole)], group, out kind, out problem);
-        if (!isWhole) kind = CorruptionKind.UnreadableEnd;
+        var header = TryRead(bytes[..BlockwiseRead.Read(file, bytes, 0, out var isComplete)], group, out kind, out problem);
+        if (!isComplete) kind = CorruptionKind.UnreadableEnd;
         return header;
     }
 
@@ -127,16 +127,16 @@ internal sealed record SegmentHeader
     public static SegmentHeader? TryRead(ReadOnlySpan<byte> from, RaftGroupId group, out CorruptionKind kind, out string problem)
     {
         (kind, problem) = (CorruptionKind.BadSegmentHeader, "");
-        if (from.Length < Length) return Refuse(out problem, "the segment header is truncated");
-        if (!from[..8].SequenceEqual(Magic)) return Refuse(out problem, "the segment header has an invalid magic number");
+        if (from.Length < Length) return Reject(out problem, "the segment header is truncated");
+        if (!from[..8].SequenceEqual(Magic)) return Reject(out problem, "the segment header has an invalid magic number");
         if (Crc32C.Compute(from[12..Length]) != BinaryPrimitives.ReadUInt32LittleEndian(from[8..]))
-            return Refuse(out problem, "segment header CRC mismatch");
+            return Reject(out problem, "segment header CRC mismatch");
 
         var version = BinaryPrimitives.ReadUInt16LittleEndian(from[12..]);
         if (version is not (AppendedVersion or RewrittenVersion))
         {
             kind = CorruptionKind.UnsupportedFormat;
-            return Refuse(out problem, $"segment format {version} is not supported by this version");
+            return Reject(out problem, $"segment format {version} is not supported by this version");
         }
 
         var header = new SegmentHeader
@@ -158,7 +158,7 @@ internal sealed record SegmentHeader
         if (header.Group != group)
         {
             kind = CorruptionKind.ForeignGroup;
-            return Refuse(out problem, $"the segment belongs to group {header.Group}");
+            return Reject(out problem, $"the segment belongs to group {header.Group}");
         }
 
         return header;
@@ -171,7 +171,7 @@ internal sealed record SegmentHeader
         new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(from[112..])),
         BinaryPrimitives.ReadInt64LittleEndian(from[120..]));
 
-    private static SegmentHeader? Refuse(out string problem, string reason)
+    private static SegmentHeader? Reject(out string problem, string reason)
     {
         problem = reason;
         return null;

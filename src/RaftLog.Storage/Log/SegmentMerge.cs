@@ -69,11 +69,11 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         var reader = Reader;
         var step = reader.Next();
         if (step == ReadStep.End && reader.NextIndex == Next.FirstIndex && reader.NextOffset == Next.BaseOffset) return 0;
-        if (step != ReadStep.Entry || !reader.LoadPayload(checkCrc: true)) throw new LogCorruptException(DescribeDamage());
+        if (step != ReadStep.Entry || !reader.LoadPayload(checkCrc: true)) throw new LogCorruptException(DescribeCorruption());
         var entry = reader.Header.ToEntry(null);
-        if (entry.Kind is EntryKind.NoOp or EntryKind.Gap) Draft.LeaveOut(entry);
+        if (entry.Kind is EntryKind.NoOp or EntryKind.Gap) Draft.AddToGap(entry);
         else if (entry.Kind == EntryKind.Configuration) Draft.Add(entry, reader.PayloadSpan);
-        else Judge(entry, reader.PayloadSpan, filter);
+        else ApplyFilter(entry, reader.PayloadSpan, filter);
         return reader.Header.EntryLength;
     }
 
@@ -92,17 +92,17 @@ internal sealed class SegmentMerge(SegmentFiles files, RaftGroupId group, LogOpt
         _draft?.Dispose();
     }
 
-    private void Judge(in LogEntry entry, ReadOnlySpan<byte> payload, EntryFilter filter)
+    private void ApplyFilter(in LogEntry entry, ReadOnlySpan<byte> payload, EntryFilter filter)
     {
-        var verdict = filter(entry, payload, out var replacement);
-        HasChanges |= verdict != EntryAction.Keep;
-        if (verdict == EntryAction.Replace)
-            Invariant.Check(entry.Kind == EntryKind.Data && BatchFields.Agrees(entry, replacement) && BatchFields.CrcMatches(replacement));
-        if (verdict == EntryAction.Drop) Draft.LeaveOut(entry);
-        else Draft.Add(entry, verdict == EntryAction.Replace ? replacement : payload);
+        var action = filter(entry, payload, out var replacement);
+        HasChanges |= action != EntryAction.Keep;
+        if (action == EntryAction.Replace)
+            Invariant.Check(entry.Kind == EntryKind.Data && BatchFields.MatchesEntry(entry, replacement) && BatchFields.CrcMatches(replacement));
+        if (action == EntryAction.Drop) Draft.AddToGap(entry);
+        else Draft.Add(entry, action == EntryAction.Replace ? replacement : payload);
     }
 
-    private LogCorruption DescribeDamage()
+    private LogCorruption DescribeCorruption()
     {
         var (source, reader) = (_sources[^1], Reader);
         if (reader.IsUnsupported) return new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(source), reader.Position, reader.NextIndex, reader.Problem);

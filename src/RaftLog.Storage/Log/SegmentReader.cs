@@ -28,7 +28,7 @@ internal sealed class SegmentReader : IDisposable
     private LogIndex _nextIndex;
     private Offset _nextOffset;
     private Term _lastTerm;
-    private bool _isWhole = true;
+    private bool _isComplete = true;
 
     /// <param name="file">The segment file.</param>
     /// <param name="pool">The buffer pool.</param>
@@ -70,7 +70,7 @@ internal sealed class SegmentReader : IDisposable
     public bool HasEntry { get; private set; }
 
     /// <summary>True if part of the current buffer could not be read because of an I/O error.</summary>
-    public bool HasUnreadable => !_isWhole;
+    public bool HasUnreadable => !_isComplete;
 
     /// <summary>True if the entry's CRC is valid but its format or kind is unknown to this version.</summary>
     public bool IsUnsupported { get; private set; }
@@ -94,7 +94,7 @@ internal sealed class SegmentReader : IDisposable
         if (!TryFill(EntryHeader.Length)) return Bad("the file is truncated");
         var bytes = Slice(0, EntryHeader.Length);
         if (!EntryHeader.IsChainedTo(bytes, Chain))
-            return Bad(_isWhole ? "entry header CRC mismatch: the header is corrupt or does not follow the previous entry" : "I/O error while reading the entry");
+            return Bad(_isComplete ? "entry header CRC mismatch: the header is corrupt or does not follow the previous entry" : "I/O error while reading the entry");
         var header = EntryHeader.Read(bytes);
         if (HeaderProblem(header) is { } problem) return Bad(problem);
         Header = header;
@@ -111,7 +111,7 @@ internal sealed class SegmentReader : IDisposable
     public bool LoadPayload(bool checkCrc)
     {
         if (!TryFill((int)Header.EntryLength)) Problem = "the file is truncated";
-        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isWhole) is { } problem) Problem = _isWhole ? problem : "I/O error while reading the entry";
+        else if (Header.PayloadProblem(PayloadSpan, checkCrc || !_isComplete) is { } problem) Problem = _isComplete ? problem : "I/O error while reading the entry";
         else return true;
         return false;
     }
@@ -173,8 +173,8 @@ internal sealed class SegmentReader : IDisposable
         _buffer?.Release();
         _buffer = fresh;
         _bufferStart = Position;
-        _bufferLength = kept + BlockwiseRead.Read(_file, fresh.Span[kept..], Position + kept, out var isWhole);
-        _isWhole = isWhole && (kept == 0 || _isWhole);
+        _bufferLength = kept + BlockwiseRead.Read(_file, fresh.Span[kept..], Position + kept, out var isComplete);
+        _isComplete = isComplete && (kept == 0 || _isComplete);
         return _bufferLength >= count;
     }
 }

@@ -14,7 +14,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     private readonly Segment? _next;
     private readonly SparseRow _end;
     private SegmentDraft? _draft;
-    private bool _isOvertaken;
+    private bool _hasLogChanged;
 
     /// <param name="log">The log.</param>
     /// <param name="source">The corrupt segment.</param>
@@ -43,9 +43,9 @@ public sealed class SegmentRepair : ISegmentReplacement
     {
         if (Missing is not null) return RewriteStatus.More;
         var reached = _log.Reader.Scan(NextIndex, _end.Index, bytesMax, Copy, StopAt);
-        if (_isOvertaken) return RewriteStatus.Overtaken;
+        if (_hasLogChanged) return RewriteStatus.LogChanged;
         if (Missing is not null || reached < _end.Index) return RewriteStatus.More;
-        if (NextIndex != _end.Index || Draft.Content.EndOffset != _end.Offset) return RewriteStatus.Overtaken;
+        if (NextIndex != _end.Index || Draft.Content.EndOffset != _end.Offset) return RewriteStatus.LogChanged;
         Draft.Seal();
         return RewriteStatus.Done;
     });
@@ -141,14 +141,14 @@ public sealed class SegmentRepair : ISegmentReplacement
 
     private bool Copy(in LogEntry entry, ReadOnlySpan<byte> payload)
     {
-        _isOvertaken = entry.Index != NextIndex;
-        if (!_isOvertaken) Draft.Add(entry, payload);
-        return !_isOvertaken;
+        _hasLogChanged = entry.Index != NextIndex;
+        if (!_hasLogChanged) Draft.Add(entry, payload);
+        return !_hasLogChanged;
     }
 
     private bool StopAt(LogCorruption range)
     {
-        _isOvertaken = range.Index > NextIndex;
+        _hasLogChanged = range.Index > NextIndex;
         Missing = range with { Index = NextIndex, Offset = Draft.Content.EndOffset };
         return false;
     }
@@ -157,7 +157,7 @@ public sealed class SegmentRepair : ISegmentReplacement
     {
         lock (_log.Gate)
         {
-            var status = RewriteStatus.Overtaken;
+            var status = RewriteStatus.LogChanged;
             try
             {
                 if (_draft is not null && _log.Holds(_source, _next)) status = step();
@@ -165,7 +165,7 @@ public sealed class SegmentRepair : ISegmentReplacement
             }
             catch (DiskException e) when (e.Failure is DiskFailure.Full or DiskFailure.Resources)
             {
-                return status = RewriteStatus.NoRoom;
+                return status = RewriteStatus.NoSpace;
             }
             catch (DiskException e)
             {

@@ -28,7 +28,7 @@ internal static class SegmentScan
     }
 
     /// <summary>Loads a segment's summary from its two index files. Returns null if either is missing or invalid.</summary>
-    public static SegmentContent? LoadHints(SegmentFiles files, Segment segment)
+    public static SegmentContent? LoadIndexFiles(SegmentFiles files, Segment segment)
     {
         var path = files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix);
         if (IndexFile.TryLoad(files.Disk, path, segment.FirstIndex, segment.ChainSeed) is not { } index) return null;
@@ -39,15 +39,15 @@ internal static class SegmentScan
     }
 
     /// <summary>
-    /// Summarises a whole segment. Starts from valid index files if <paramref name="useHints"/> is true, and scans the entries that they do not
+    /// Summarises a whole segment. Starts from valid index files if <paramref name="useIndexFiles"/> is true, and scans the entries that they do not
     /// cover.
     /// </summary>
     /// <exception cref="LogCorruptException">A written entry is corrupt.</exception>
     public static SegmentContent LoadContent(
-        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, bool useHints)
+        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, bool useIndexFiles)
     {
         var end = segment.WrittenBytes;
-        var content = useHints ? LoadHints(files, segment) : null;
+        var content = useIndexFiles ? LoadIndexFiles(files, segment) : null;
         if (content is null || content.Bytes > end) content = new SegmentContent(segment);
         var (outcome, reader) = Extend(content, file, pool, end, options);
         using (reader)
@@ -66,13 +66,13 @@ internal static class SegmentScan
     /// <param name="file">Its file.</param>
     /// <param name="end">The next segment's first index and offset; null if unknown.</param>
     /// <param name="terms">The known term starts, which supply the terms of corrupt entries.</param>
-    /// <param name="passedOver">Receives the skipped ranges; may be null.</param>
+    /// <param name="skippedRanges">Receives the skipped ranges; may be null.</param>
     /// <exception cref="LogCorruptException">An entry has a newer format.</exception>
     public static SegmentContent LoadWhole(
-        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, SparseRow? end, EpochTable terms, List<LogCorruption>? passedOver = null)
+        SegmentFiles files, PayloadPool pool, LogOptions options, Segment segment, IDiskFile file, SparseRow? end, EpochTable terms, List<LogCorruption>? skippedRanges = null)
     {
         var content = new SegmentContent(segment);
-        var survey = new CorruptRangeFinder(files, pool);
+        var rangeFinder = new CorruptRangeFinder(files, pool);
         while (true)
         {
             var (outcome, reader) = Extend(content, file, pool, segment.WrittenBytes, options);
@@ -82,11 +82,11 @@ internal static class SegmentScan
                 if (reader.IsUnsupported)
                     throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
                 var until = end ?? reader.Following with { Position = segment.WrittenBytes };
-                var (damage, behind) = survey.Examine(segment, file, reader, known: null, until);
-                passedOver?.Add(damage);
-                SkippedTerms.Note(content, reader, file, behind ?? until, terms);
-                content.SkipTo(behind ?? until, isFound: behind is not null && !reader.HasEntry);
-                if (behind is null) return content;
+                var (corruption, nextIntact) = rangeFinder.Examine(segment, file, reader, known: null, until);
+                skippedRanges?.Add(corruption);
+                SkippedTerms.Recover(content, reader, file, nextIntact ?? until, terms);
+                content.SkipTo(nextIntact ?? until, isFound: nextIntact is not null && !reader.HasEntry);
+                if (nextIntact is null) return content;
             }
         }
     }

@@ -16,7 +16,7 @@ internal sealed class SegmentStore(
     LogState state, SegmentFiles files, RaftGroupId group, LiveOptions options, LogServices services, Segment initial)
 {
     /// <summary>The largest preallocation step. Small files grow in smaller steps, of at least one page.</summary>
-    private const int GrowthBytesMax = EntryEncoder.RoomBytesMax;
+    private const int GrowthBytesMax = EntryEncoder.PaddingBytesMax;
     private const int GrowthBytesMin = 4 << 10;
 
     private readonly List<Segment> _created = [];
@@ -25,7 +25,7 @@ internal sealed class SegmentStore(
     private SharedFile? _file;
 
     /// <summary>The start of the deleted segment that followed the active segment.</summary>
-    private SparseRow _behindActive;
+    private SparseRow _afterActive;
 
     /// <summary>The new segment of an unfinished roll.</summary>
     private Segment? _unfinished;
@@ -45,7 +45,7 @@ internal sealed class SegmentStore(
     public bool IsActiveEvicted => _file?.File is CachedSegmentFile { IsEvicted: true };
 
     /// <summary>Schedules this log's writes and fsyncs fairly with other logs.</summary>
-    public LogFsyncPacer Share => field ??= new(services.Scheduler.Turns, options, () => SyncFile(File.File, files.LogPath(Active)));
+    public LogFsyncPacer Pacer => field ??= new(services.Scheduler.FsyncScheduler, options, () => SyncFile(File.File, files.LogPath(Active)));
 
     private IDisk Disk => files.Disk;
 
@@ -60,7 +60,7 @@ internal sealed class SegmentStore(
         _created.AddRange(segments);
         (_content, _file) = (content, active);
         WrittenIndex = SyncedIndex = content.LastIndex;
-        NoteSynced();
+        RecordSynced();
     }
 
     /// <summary>Makes the folder and the first segment of a log that has never been written.</summary>
@@ -87,7 +87,7 @@ internal sealed class SegmentStore(
         var content = Content;
         var count = encoder.Encode(append.Entries, 0, SyncedIndex, content.Chain, Active.ChainSeed);
         Invariant.Check(count > 0 && append.Entries[0].Index == content.LastIndex + 1);
-        if (!TryWriteWithRoom(encoder, content.Bytes)) WriteEntries(encoder, content.Bytes);
+        if (!TryWriteWithPadding(encoder, content.Bytes)) WriteEntries(encoder, content.Bytes);
 
         lock (state.Gate)
         {
@@ -103,7 +103,7 @@ internal sealed class SegmentStore(
     /// Removes the leftovers of a failed write or roll. A roll must be cleaned up because a truncation may cancel it, and appends then continue in
     /// the previous segment.
     /// </summary>
-    public void CutUnfinishedWrite()
+    public void TruncatePartialWrite()
     {
         if (_unfinished is { } segment)
         {
@@ -114,14 +114,14 @@ internal sealed class SegmentStore(
         }
 
         if (_file is null || _file.File.Length <= Content.Bytes) return;
-        CutRoom();
+        TruncatePadding();
 
         // Sync now: the next segment's header may record this length, and no other fsync is guaranteed before then.
         SyncFile(_file.File, files.LogPath(Active));
     }
 
     /// <summary>Truncates the preallocated space after the last entry. The new length is not durable until the next fsync.</summary>
-    public void CutRoom()
+    public void TruncatePadding()
     {
         File.File.SetLength(Content.Bytes);
         Active.FileBytes = Content.Bytes;
@@ -131,14 +131,14 @@ internal sealed class SegmentStore(
     /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
     public void Sync()
     {
-        Share.Sync();
+        Pacer.Sync();
         SyncedIndex = WrittenIndex;
-        NoteSynced();
+        RecordSynced();
     }
 
     /// <summary>Captures the state that a background fsync starting now will cover.</summary>
     public SyncPoint TakeSyncPoint(long unsyncedBytes, bool writesIndex) =>
-        new(File, Active, CheckpointHere(), unsyncedBytes, writesIndex ? Encode(Active, Content) : null);
+        new(File, Active, CurrentCheckpoint(), unsyncedBytes, writesIndex ? Encode(Active, Content) : null);
 
     /// <summary>Runs a background fsync. Only appends may change the files meanwhile.</summary>
     /// <exception cref="StorageFailedException">The fsync failed, which is always permanent.</exception>
@@ -149,7 +149,7 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>Publishes how far the log is durable, for the node's checkpoint.</summary>
-    public void NoteSynced(LogCheckpoint checkpoint)
+    public void RecordSynced(LogCheckpoint checkpoint)
     {
         SyncedIndex = checkpoint.SyncedIndex;
         lock (state.Gate) state.Synced = checkpoint;
@@ -186,17 +186,17 @@ internal sealed class SegmentStore(
         lock (state.Gate)
         {
             sealing.Index = null;
-            sealing.TakeTimes(content);
+            sealing.CopyTimestamps(content);
             sealing.LogicalBytes = content.Bytes;
         }
 
-        NoteSynced();
+        RecordSynced();
     }
 
     /// <summary>Durably removes the entries at and after an index, before any replacement entries are written.</summary>
     public void Truncate(TruncateOperation truncate)
     {
-        Forget(truncate.From - 1);
+        InvalidateCheckpoint(truncate.From - 1);
         while (Active.FirstIndex > truncate.From) DeleteLastSegment();
         var active = Active;
         Invariant.Check(active == truncate.Active);
@@ -217,8 +217,8 @@ internal sealed class SegmentStore(
             state.Rewrites++;
         }
 
-        if (content.MayHaveHole || active.HasLostHeader) VouchForHole(active, content);
-        else DeleteHints(active);
+        if (content.MayHaveHole || active.HasLostHeader) PersistIndexForHole(active, content);
+        else DeleteIndexDurably(active);
         File.File.SetLength(content.Bytes);
         active.FileBytes = content.Bytes;
         SyncFile(File.File, files.LogPath(active));
@@ -231,13 +231,13 @@ internal sealed class SegmentStore(
             WrittenIndex = SyncedIndex = content.LastIndex;
         }
 
-        NoteSynced();
+        RecordSynced();
     }
 
     /// <summary>Discards every segment and restarts the log after a snapshot.</summary>
     public void Reset(ResetOperation reset)
     {
-        Forget(LogIndex.Zero);
+        InvalidateCheckpoint(LogIndex.Zero);
         files.SetActive(null);
         (_file, _content) = (null, null);
         foreach (var segment in _created) files.Forget(segment);
@@ -256,7 +256,7 @@ internal sealed class SegmentStore(
             if (state.Segments[0] == reset.Next) state.DiskEnd = reset.Next.FirstIndex;
         }
 
-        NoteSynced();
+        RecordSynced();
     }
 
     /// <summary>
@@ -272,7 +272,7 @@ internal sealed class SegmentStore(
         {
             var at = state.PositionOf(merge);
             if (at < 0) return false;
-            files.SetSwapping(merge.Draft.HandOver());
+            files.SetSwapping(merge.Draft.DetachFile());
             state.Segments = [.. state.Segments.AsSpan(0, at), segment, .. state.Segments.AsSpan(at + sources.Count)];
             if (state.TrimTarget == sources[0]) state.TrimTarget = segment;
             state.Rewrites++;
@@ -290,7 +290,7 @@ internal sealed class SegmentStore(
     public void FinishSwap()
     {
         if (_swapped is not var (segment, content)) return;
-        SegmentSwap.CarryOut(files, segment.FirstIndex, content.LastIndex + 1);
+        SegmentSwap.Execute(files, segment.FirstIndex, content.LastIndex + 1);
         _swapped = null;
         files.SetSwapping(null);
         if (!TryWriteIndex(segment, Encode(segment, content), durably: false)) return;
@@ -367,13 +367,13 @@ internal sealed class SegmentStore(
     /// new length or new blocks. The page cache also holds the file in fewer, larger units, which halves the cost of reading it.
     /// </summary>
     /// <returns>False if the file is already long enough or the disk is full. The caller then writes the entries without padding.</returns>
-    private bool TryWriteWithRoom(EntryEncoder encoder, long position)
+    private bool TryWriteWithPadding(EntryEncoder encoder, long position)
     {
         var end = position + encoder.Bytes;
         if (end <= Active.FileBytes) return false;
         var growth = (long)Math.Clamp(BitOperations.RoundUpToPowerOf2((ulong)end) / 2, GrowthBytesMin, GrowthBytesMax);
         Active.FileBytes = (end + growth - 1) / growth * growth;
-        encoder.AddRoom((int)(Active.FileBytes - end));
+        encoder.AddPadding((int)(Active.FileBytes - end));
         try
         {
             WriteEntries(encoder, position);
@@ -381,12 +381,12 @@ internal sealed class SegmentStore(
         }
         catch (DiskException exception) when (exception.Failure is DiskFailure.Full or DiskFailure.Resources)
         {
-            encoder.RemoveRoom();
+            encoder.RemovePadding();
             return false;
         }
     }
 
-    private void WriteEntries(EntryEncoder encoder, long position) => Share.Write(File.File, encoder.Pieces, position, encoder.Bytes);
+    private void WriteEntries(EntryEncoder encoder, long position) => Pacer.Write(File.File, encoder.Pieces, position, encoder.Bytes);
 
     private void SyncFile(IDiskFile file, string path)
     {
@@ -402,16 +402,16 @@ internal sealed class SegmentStore(
     }
 
     /// <summary>Records that all written data is durable.</summary>
-    private void NoteSynced() => NoteSynced(CheckpointHere());
+    private void RecordSynced() => RecordSynced(CurrentCheckpoint());
 
-    private LogCheckpoint CheckpointHere()
+    private LogCheckpoint CurrentCheckpoint()
     {
         var content = Content;
         return new LogCheckpoint(content.LastIndex, Active.FirstIndex, content.Bytes, content.Chain, content.EndOffset, content.LastTerm);
     }
 
     /// <summary>Invalidates the node's checkpoint, so that recovery after a crash does not expect the entries that are about to be dropped.</summary>
-    private void Forget(LogIndex newLastIndex)
+    private void InvalidateCheckpoint(LogIndex newLastIndex)
     {
         lock (state.Gate) state.Synced = null;
         services.Checkpoint?.Forget(group, newLastIndex);
@@ -480,37 +480,37 @@ internal sealed class SegmentStore(
         files.SetActive(_file);
         EpochTable terms;
         lock (state.Gate) terms = state.Epochs.TruncatedFrom(truncate.From);
-        _content = SegmentScan.LoadHints(files, segment) is { } hints && hints.Bytes == segment.WrittenBytes
+        _content = SegmentScan.LoadIndexFiles(files, segment) is { } hints && hints.Bytes == segment.WrittenBytes
             ? hints
-            : SegmentScan.LoadWhole(files, _pool, options.Current, segment, _file.File, _behindActive with { Position = segment.WrittenBytes }, terms);
+            : SegmentScan.LoadWhole(files, _pool, options.Current, segment, _file.File, _afterActive with { Position = segment.WrittenBytes }, terms);
     }
 
     /// <summary>Deletes the last segment durably before the previous segment is modified, so that a crash leaves a prefix of the segments.</summary>
     private void DeleteLastSegment()
     {
-        RewriteNote.Progress.Delete(files);
+        SidecarFile.Progress.Delete(files);
         var last = Active;
-        _behindActive = last.Start;
+        _afterActive = last.Start;
         files.Forget(last);
         files.SetActive(null);
         (_file, _content) = (null, null);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.LogSuffix));
-        DeleteHintFiles(last);
+        DeleteIndexFiles(last);
         Disk.DeleteFile(files.PathOf(last.FirstIndex, SegmentNames.SnapshotSuffix));
         Disk.SyncDirectory(files.Directory);
         _created.RemoveAt(_created.Count - 1);
     }
 
     /// <summary>Durably deletes the index files before a truncation, because they claim that the covered bytes were synced.</summary>
-    private void DeleteHints(Segment segment)
+    private void DeleteIndexDurably(Segment segment)
     {
         if (!segment.HasIndexFile) return;
-        DeleteHintFiles(segment);
+        DeleteIndexFiles(segment);
         Disk.SyncDirectory(files.Directory);
         segment.HasIndexFile = false;
     }
 
-    private void DeleteHintFiles(Segment segment)
+    private void DeleteIndexFiles(Segment segment)
     {
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.IndexSuffix));
         Disk.DeleteFile(files.PathOf(segment.FirstIndex, SegmentNames.TimeIndexSuffix));
@@ -520,7 +520,7 @@ internal sealed class SegmentStore(
     /// Writes an index of the retained part, which may have corrupt ranges. The truncation removes the later entries that prove those ranges were
     /// synced. Without the index as proof, recovery would mistake them for a torn tail and truncate acknowledged entries.
     /// </summary>
-    private void VouchForHole(Segment segment, SegmentContent content)
+    private void PersistIndexForHole(Segment segment, SegmentContent content)
     {
         if (File.File.Length < content.Bytes) File.File.SetLength(content.Bytes);
         SyncFile(File.File, files.LogPath(segment));
@@ -531,13 +531,13 @@ internal sealed class SegmentStore(
     private void AddPending(Segment segment, SegmentContent content)
     {
         segment.LogicalBytes = content.Bytes;
-        segment.TakeTimes(content);
+        segment.CopyTimestamps(content);
         var nextSegment = Array.Find(state.Segments, other => other.FirstIndex > segment.FirstIndex);
         for (var i = Math.Max(0, state.Tail.FindIndex(content.LastIndex + 1)); i < state.Tail.Count; i++)
         {
             ref readonly var entry = ref state.Tail[i];
             if (nextSegment is not null && entry.Index >= nextSegment.FirstIndex) break;
-            segment.Note(entry);
+            segment.TrackAppend(entry);
         }
     }
 }

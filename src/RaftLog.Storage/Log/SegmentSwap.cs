@@ -15,7 +15,7 @@ internal static class SegmentSwap
     ];
 
     /// <summary>Commits and completes the swap of a sealed draft. May be retried after a failure.</summary>
-    public static void CarryOut(SegmentFiles files, LogIndex first, LogIndex next)
+    public static void Execute(SegmentFiles files, LogIndex first, LogIndex next)
     {
         var (draft, swap) = (files.PathOf(first, SegmentNames.DraftSuffix), files.PathOf(first, SegmentNames.SwapSuffix));
         if (files.Disk.FileExists(draft)) files.Disk.Rename(draft, swap);
@@ -30,7 +30,7 @@ internal static class SegmentSwap
         {
             var path = $"{files.Directory}/{name}";
             if (!SegmentNames.TryParse(name, SegmentNames.SwapSuffix, out var first) || !files.Disk.FileExists(path)) continue;
-            if (Examine(files.Disk, path, group, first, out var next) is { } damage) return damage;
+            if (Examine(files.Disk, path, group, first, out var next) is { } corruption) return corruption;
             Finish(files, first, next);
         }
 

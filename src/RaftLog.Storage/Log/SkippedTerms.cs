@@ -13,33 +13,33 @@ internal static class SkippedTerms
     /// <summary>The maximum number of candidate terms to test against a corrupt header's CRC.</summary>
     private const int TermsTriedMax = 10_000;
 
-    /// <summary>Records the terms of the corrupt entries between the end of <paramref name="content"/> and <paramref name="behind"/>.</summary>
+    /// <summary>Records the terms of the corrupt entries between the end of <paramref name="content"/> and <paramref name="nextIntact"/>.</summary>
     /// <param name="content">The summary of the entries before the corrupt range.</param>
     /// <param name="reader">Positioned at the start of the corrupt range.</param>
     /// <param name="file">The segment.</param>
-    /// <param name="behind">The position of the next intact entry, or the end of the segment.</param>
+    /// <param name="nextIntact">The position of the next intact entry, or the end of the segment.</param>
     /// <param name="known">Term starts from other sources, mainly the segment's index file; may be incomplete.</param>
-    public static void Note(SegmentContent content, SegmentReader reader, IDiskFile file, in SparseRow behind, EpochTable known)
+    public static void Recover(SegmentContent content, SegmentReader reader, IDiskFile file, in SparseRow nextIntact, EpochTable known)
     {
         if (reader.HasEntry)
         {
             // Only the payload is bad.
-            content.NoteTerm(reader.Header.Term, reader.Header.Index, reader.Header.BaseOffset);
+            content.RecordTerm(reader.Header.Term, reader.Header.Index, reader.Header.BaseOffset);
             return;
         }
 
         var bad = content.End;
-        var next = TermBehind(file, behind);
+        var next = ReadTermAt(file, nextIntact);
         foreach (var row in known.Rows)
         {
-            if (row.StartIndex >= bad.Index && row.StartIndex < behind.Index && !(row.Term > next)) content.NoteTerm(row.Term, row.StartIndex, row.StartOffset);
+            if (row.StartIndex >= bad.Index && row.StartIndex < nextIntact.Index && !(row.Term > next)) content.RecordTerm(row.Term, row.StartIndex, row.StartOffset);
         }
 
-        if (next > content.LastTerm && TermOf(file, bad, content.LastTerm, next.Value) is { } term) content.NoteTerm(term, bad.Index, bad.Offset);
+        if (next > content.LastTerm && TermOf(file, bad, content.LastTerm, next.Value) is { } term) content.RecordTerm(term, bad.Index, bad.Offset);
     }
 
     /// <summary>Reads the term of the entry at a position; null if there is no valid entry.</summary>
-    private static Term? TermBehind(IDiskFile file, in SparseRow place)
+    private static Term? ReadTermAt(IDiskFile file, in SparseRow place)
     {
         Span<byte> header = stackalloc byte[EntryHeader.Length];
         var isEntry = BlockwiseRead.Read(file, header, place.Position, out _) == header.Length && EntryHeader.IsChainedTo(header, place.Chain);

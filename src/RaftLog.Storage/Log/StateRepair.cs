@@ -19,7 +19,7 @@ public sealed class StateRepair
     /// <exception cref="StorageFailedException">An I/O error.</exception>
     public IReadOnlyList<LogIndex> ReadSkipped()
     {
-        var note = RewriteNote.SkippedInReplay.TryRead(_files) ?? [];
+        var note = SidecarFile.SkippedInReplay.TryRead(_files) ?? [];
         return [.. note.Chunk(sizeof(long)).Select(static bytes => new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes)))];
     }
 
@@ -30,7 +30,7 @@ public sealed class StateRepair
         ArgumentNullException.ThrowIfNull(indexes);
         var note = new byte[indexes.Count * sizeof(long)];
         for (var i = 0; i < indexes.Count; i++) BinaryPrimitives.WriteInt64LittleEndian(note.AsSpan(i * sizeof(long)), indexes[i].Value);
-        return RewriteNote.SkippedInReplay.TryWrite(_files, note);
+        return SidecarFile.SkippedInReplay.TryWrite(_files, note);
     }
 
     /// <summary>Replaces the state in the snapshot of a segment. Blocks; only before the first append.</summary>

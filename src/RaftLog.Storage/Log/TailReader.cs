@@ -9,7 +9,7 @@ internal static class TailReader
     public static LogReadStatus ReadBatches(
         LogState state, Offset from, Offset endExclusive, int bytesMax, bool atLeastOne, BatchLease into)
     {
-        if (state.Damage is not null) return LogReadStatus.NotInMemory;
+        if (state.Corruption is not null) return LogReadStatus.NotInMemory;
         if (from < state.FirstOffset) return LogReadStatus.BelowStart;
         if (from >= endExclusive || from >= state.EndOffset) return LogReadStatus.Empty;
         var tail = state.Tail;
@@ -20,22 +20,22 @@ internal static class TailReader
         {
             ref readonly var entry = ref tail[at];
             var hasRecords = HasRecords(entry);
-            if (!hasRecords) empty.Pass(entry.BaseOffset, entry.EndOffset, entry.Term);
+            if (!hasRecords) empty.Skip(entry.BaseOffset, entry.EndOffset, entry.Term);
             if (entry.EndOffset > endExclusive) break;
             if (!hasRecords || entry.Payload is null) continue;
-            empty.Forget();
+            empty.Clear();
             var isFirst = into.Batches.Count == 0;
             if (into.TotalBytes + entry.PayloadLength > bytesMax && !(isFirst && atLeastOne)) break;
             into.Add(entry.Payload.Memory, entry.Payload, entry.BaseOffset, entry.EndOffset);
         }
 
-        return empty.Answer(into, bytesMax, atLeastOne);
+        return empty.CompleteRead(into, bytesMax, atLeastOne);
     }
 
     /// <summary>See <see cref="PartitionLog.TryReadTailEntries"/>.</summary>
     public static LogReadStatus ReadEntries(LogState state, LogIndex from, LogIndex last, long bytesMax, EntryLease into)
     {
-        if (state.Damage is not null) return LogReadStatus.NotInMemory;
+        if (state.Corruption is not null) return LogReadStatus.NotInMemory;
         if (from < state.FirstIndex) return LogReadStatus.BelowStart;
         if (from > last || from > state.LastIndex) return LogReadStatus.Empty;
         var tail = state.Tail;

@@ -18,8 +18,8 @@ internal static class TornTailScan
         Span<byte> buffer = stackalloc byte[BlankChunkBytes];
         while (position < end)
         {
-            var length = BlockwiseRead.Read(file, buffer[..(int)Math.Min(buffer.Length, end - position)], position, out var isWhole);
-            if (length == 0 || !isWhole || buffer[..length].ContainsAnyExcept((byte)0)) return false;
+            var length = BlockwiseRead.Read(file, buffer[..(int)Math.Min(buffer.Length, end - position)], position, out var isComplete);
+            if (length == 0 || !isComplete || buffer[..length].ContainsAnyExcept((byte)0)) return false;
             position += length;
         }
 
@@ -32,9 +32,9 @@ internal static class TornTailScan
     /// <param name="lastTerm">The term of the previous entry.</param>
     /// <param name="segmentSeed">The segment's seed.</param>
     /// <param name="end">The file's length.</param>
-    public static long? FindProof(IDiskFile file, in SparseRow bad, Term lastTerm, uint segmentSeed, long end)
+    public static long? FindFsyncEvidence(IDiskFile file, in SparseRow bad, Term lastTerm, uint segmentSeed, long end)
     {
-        var search = new HeaderSearch(file, bad, segmentSeed, Behind(file, bad), end);
+        var search = new HeaderSearch(file, bad, segmentSeed, PositionAfter(file, bad), end);
         while (search.MoveNext(syncedMin: bad.Index))
         {
             if (search.Term >= lastTerm) return search.Found.Position;
@@ -47,10 +47,10 @@ internal static class TornTailScan
     /// Returns the position at which the search starts. If the bad entry's header is valid, its payload is skipped, because client data may look like
     /// entry headers.
     /// </summary>
-    private static long Behind(IDiskFile file, in SparseRow bad)
+    private static long PositionAfter(IDiskFile file, in SparseRow bad)
     {
         Span<byte> bytes = stackalloc byte[EntryHeader.Length];
-        var isSound = BlockwiseRead.Read(file, bytes, bad.Position, out _) == bytes.Length && EntryHeader.IsChainedTo(bytes, bad.Chain);
-        return isSound ? bad.Position + Math.Max(EntryHeader.Read(bytes).EntryLength, EntryHeader.Length) : bad.Position + 1;
+        var isValid = BlockwiseRead.Read(file, bytes, bad.Position, out _) == bytes.Length && EntryHeader.IsChainedTo(bytes, bad.Chain);
+        return isValid ? bad.Position + Math.Max(EntryHeader.Read(bytes).EntryLength, EntryHeader.Length) : bad.Position + 1;
     }
 }

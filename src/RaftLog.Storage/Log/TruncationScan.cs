@@ -7,7 +7,7 @@ namespace RaftLog.Storage.Log;
 /// <remarks>Corrupt entries in the retained part are skipped, and stay in the file unchanged.</remarks>
 internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOptions options)
 {
-    private readonly CorruptRangeFinder _survey = new(files, pool);
+    private readonly CorruptRangeFinder _rangeFinder = new(files, pool);
 
     /// <summary>Summarises the part of a segment before an index, by scanning from the nearest sparse index row.</summary>
     /// <param name="segment">The segment.</param>
@@ -27,10 +27,10 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
             if (kept.LastIndex + 1 >= from) break;
             if (reader.IsUnsupported)
                 throw new LogCorruptException(new LogCorruption(CorruptionKind.UnsupportedFormat, files.LogPath(segment), reader.Position, reader.NextIndex, reader.Problem));
-            var (_, behind) = _survey.Examine(segment, file, reader, content.Index.Ceiling(kept.LastIndex + 1), content.End);
-            var isKept = behind?.Index < from;
-            var next = behind is { } found && found.Index <= from ? found : BehindHole(from, endOffset, kept, behind ?? content.End);
-            SkippedTerms.Note(kept, reader, file, next, content.Epochs);
+            var (_, nextIntact) = _rangeFinder.Examine(segment, file, reader, content.Index.Ceiling(kept.LastIndex + 1), content.End);
+            var isKept = nextIntact?.Index < from;
+            var next = nextIntact is { } found && found.Index <= from ? found : RowAfterHole(from, endOffset, kept, nextIntact ?? content.End);
+            SkippedTerms.Recover(kept, reader, file, next, content.Epochs);
             kept.SkipTo(next, isFound: isKept && !reader.HasEntry);
         }
 
@@ -41,6 +41,6 @@ internal sealed class TruncationScan(SegmentFiles files, PayloadPool pool, LogOp
     /// Returns the append position for a truncation inside a corrupt range. The position is after the whole range. It is never the range's start,
     /// where the new entry would be mistaken for the first corrupt entry.
     /// </summary>
-    private static SparseRow BehindHole(LogIndex index, Offset offset, SegmentContent before, in SparseRow behind) =>
-        new(index, offset, Math.Max(behind.Position, before.Bytes + EntryHeader.Length), behind.Chain);
+    private static SparseRow RowAfterHole(LogIndex index, Offset offset, SegmentContent before, in SparseRow nextIntact) =>
+        new(index, offset, Math.Max(nextIntact.Position, before.Bytes + EntryHeader.Length), nextIntact.Chain);
 }

@@ -12,7 +12,7 @@ internal static class WholeFile
         using var file = disk.Open(path, DiskOpenMode.Read);
         if (file.Length > Array.MaxLength) return null;
         var bytes = new byte[file.Length];
-        return BlockwiseRead.Read(file, bytes, 0, out var isWhole) == bytes.Length && isWhole ? bytes : null;
+        return BlockwiseRead.Read(file, bytes, 0, out var isComplete) == bytes.Length && isComplete ? bytes : null;
     }
 
     /// <summary>

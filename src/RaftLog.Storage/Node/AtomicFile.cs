@@ -39,11 +39,11 @@ internal static class AtomicFile
     /// </summary>
     /// <param name="disk">The disk.</param>
     /// <param name="path">The target file.</param>
-    /// <param name="isWhole">Returns true if the temporary file at the given path is complete.</param>
-    public static void FinishReplacing(IDisk disk, string path, Func<string, bool> isWhole)
+    /// <param name="isComplete">Returns true if the temporary file at the given path is complete.</param>
+    public static void FinishReplacing(IDisk disk, string path, Func<string, bool> isComplete)
     {
         var temporary = path + TemporarySuffix;
-        if (!disk.ReplacesInTwoSteps || disk.FileExists(path) || !disk.FileExists(temporary) || !isWhole(temporary)) return;
+        if (!disk.ReplacesInTwoSteps || disk.FileExists(path) || !disk.FileExists(temporary) || !isComplete(temporary)) return;
         disk.Rename(temporary, path);
         disk.SyncDirectory(DiskPath.DirectoryOf(path));
     }

@@ -33,7 +33,7 @@ public sealed class DataDirectory : IDisposable
     private readonly Lock _trashGate = new();
     private readonly HashSet<string> _unsyncedFolders = new(StringComparer.Ordinal);
     private int _purges;
-    private volatile bool _isPurgeOver;
+    private volatile bool _isPurgeStopped;
     private NodeMeta _meta;
 
     private DataDirectory(IDisk disk, DataDirectoryOptions options, IDisposable heldLock, NodeMeta meta)
@@ -111,7 +111,7 @@ public sealed class DataDirectory : IDisposable
     public static DataDirectory OpenExisting(IDisk disk, string location)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        var content = ReadMeta(disk, location) ?? throw DataDirectoryErrors.Damaged(location, "it is missing");
+        var content = ReadMeta(disk, location) ?? throw DataDirectoryErrors.Corrupt(location, "it is missing");
 
         // Open reports why an identity cannot be decoded.
         var meta = NodeMeta.TryDecode(content, out _);
@@ -145,15 +145,15 @@ public sealed class DataDirectory : IDisposable
     /// record can only be replaced by its completed version, or by a record that supersedes it.
     /// </summary>
     /// <exception cref="DataDirectoryException">The directory belongs to another cluster, or takes part in bootstrapping another cluster.</exception>
-    public void KeepFormation(Formation formation)
+    public void SaveFormation(Formation formation)
     {
         ArgumentNullException.ThrowIfNull(formation);
-        if (Formation is { } kept)
+        if (Formation is { } stored)
         {
-            if (kept == formation || (kept.IsComplete && kept.IsSameAs(formation))) return;
-            if (!kept.IsSameAs(formation) && !formation.Supersedes(kept))
+            if (stored == formation || (stored.IsComplete && stored.IsSameAs(formation))) return;
+            if (!stored.IsSameAs(formation) && !formation.Supersedes(stored))
             {
-                throw DataDirectoryErrors.ForeignCluster(_location, kept.ClusterId, formation.ClusterId);
+                throw DataDirectoryErrors.ForeignCluster(_location, stored.ClusterId, formation.ClusterId);
             }
         }
 
@@ -171,13 +171,13 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>Durably writes a small file for external tools, unless it already has this content.</summary>
     /// <exception cref="DiskException">An I/O error.</exception>
-    public void KeepForTools(string name, ReadOnlySpan<byte> content)
+    public void WriteFileIfChanged(string name, ReadOnlySpan<byte> content)
     {
         if (Disk.FileExists(name))
         {
             using var file = Disk.Open(name, DiskOpenMode.Read);
-            var kept = new byte[content.Length];
-            if (file.Length == content.Length && file.Read(kept, 0) == kept.Length && content.SequenceEqual(kept)) return;
+            var stored = new byte[content.Length];
+            if (file.Length == content.Length && file.Read(stored, 0) == stored.Length && content.SequenceEqual(stored)) return;
         }
 
         AtomicFile.Write(Disk, name, content);
@@ -201,7 +201,7 @@ public sealed class DataDirectory : IDisposable
     {
         ArgumentNullException.ThrowIfNull(directories);
         foreach (var directory in directories) DiskPath.Check(directory);
-        lock (_trashGate) Reserve.Cover(() => MoveInto(TrashDirectory, directories));
+        lock (_trashGate) Reserve.RunWithReserve(() => MoveInto(TrashDirectory, directories));
     }
 
     /// <summary>
@@ -237,23 +237,23 @@ public sealed class DataDirectory : IDisposable
     {
         if (Interlocked.Increment(ref _purges) > 1) return 0;
         var deleted = 0;
-        var asked = 0;
+        var requests = 0;
         try
         {
             do
             {
-                asked = Volatile.Read(ref _purges);
+                requests = Volatile.Read(ref _purges);
                 var names = Disk.ListDirectories(TrashDirectory);
                 foreach (var name in names)
                 {
-                    if (_isPurgeOver) return deleted;
+                    if (_isPurgeStopped) return deleted;
                     Disk.DeleteDirectory(DiskPath.Combine(TrashDirectory, name));
                     deleted++;
                 }
 
                 if (names.Count > 0) Disk.SyncDirectory(TrashDirectory);
             }
-            while (Interlocked.CompareExchange(ref _purges, 0, asked) != asked);
+            while (Interlocked.CompareExchange(ref _purges, 0, requests) != requests);
         }
         catch
         {
@@ -265,7 +265,7 @@ public sealed class DataDirectory : IDisposable
     }
 
     /// <summary>Stops a running purge after its current folder, so that shutdown is not delayed. The next run deletes the rest.</summary>
-    public void EndPurge() => _isPurgeOver = true;
+    public void EndPurge() => _isPurgeStopped = true;
 
     /// <summary>Releases the directory lock. Does not write the clean-shutdown marker.</summary>
     public void Dispose() => _lock.Dispose();
@@ -304,7 +304,7 @@ public sealed class DataDirectory : IDisposable
         disk.SyncDirectory("");
         var content = ReadMeta(disk, options.Location);
         var isNew = content is null;
-        if (isNew) RefuseDataWithoutIdentity(disk, options.Location);
+        if (isNew) RejectDataWithoutIdentity(disk, options.Location);
         var meta = content is null ? NewMeta(options) : Decode(content, options);
         if (isNew) AtomicFile.Write(disk, MetaPath, meta.Encode());
         if (!meta.IsComplete)
@@ -342,7 +342,7 @@ public sealed class DataDirectory : IDisposable
         }
         catch (DiskException e) when (e.Failure is DiskFailure.Io or DiskFailure.Resources)
         {
-            throw DataDirectoryErrors.Damaged(location, $"it cannot be read: {e.Message}", e);
+            throw DataDirectoryErrors.Corrupt(location, $"it cannot be read: {e.Message}", e);
         }
     }
 
@@ -353,7 +353,7 @@ public sealed class DataDirectory : IDisposable
             throw DataDirectoryErrors.NewerFormat(options.Location, format);
         }
 
-        var meta = NodeMeta.TryDecode(content, out var problem) ?? throw DataDirectoryErrors.Damaged(options.Location, problem);
+        var meta = NodeMeta.TryDecode(content, out var problem) ?? throw DataDirectoryErrors.Corrupt(options.Location, problem);
         if (meta.NodeId != options.NodeId.Value) throw DataDirectoryErrors.WrongNode(options.Location, meta.NodeId, options.NodeId);
         if (options.ClusterId is { } configured && meta.ClusterId is { } own && own != configured)
         {
@@ -367,7 +367,7 @@ public sealed class DataDirectory : IDisposable
     /// Rejects a non-empty directory without <c>meta.json</c>. Ignores the lock file, the reserve, an unfinished <c>meta.json</c> and
     /// <c>lost+found</c>.
     /// </summary>
-    private static void RefuseDataWithoutIdentity(IDisk disk, string location)
+    private static void RejectDataWithoutIdentity(IDisk disk, string location)
     {
         var found = disk.ListDirectories("").FirstOrDefault(name => name != "lost+found")
             ?? disk.ListFiles("").FirstOrDefault(name => name is not (LockPath or DiskReserve.Path or MetaPath + AtomicFile.TemporarySuffix) && !AtomicFile.IsLeftover(disk, name));
@@ -391,7 +391,7 @@ public sealed class DataDirectory : IDisposable
 
     private void Rewrite(NodeMeta meta)
     {
-        Reserve.Cover(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));
+        Reserve.RunWithReserve(() => AtomicFile.Write(Disk, MetaPath, meta.Encode()));
         _meta = meta;
     }
 }

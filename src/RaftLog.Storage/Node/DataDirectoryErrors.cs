@@ -30,8 +30,8 @@ internal static class DataDirectoryErrors
         $"Data directory {location} has format {format}, but this version of RaftLog supports formats up to {NodeMeta.CurrentFormat}. "
         + "Start it with the version that wrote it, or a later one.");
 
-    public static DataDirectoryException Damaged(string location, string problem, Exception? cause = null) => new(
-        DataDirectoryProblem.Damaged,
+    public static DataDirectoryException Corrupt(string location, string problem, Exception? cause = null) => new(
+        DataDirectoryProblem.Corrupt,
         $"{location}/{DataDirectory.MetaPath} is corrupt: {problem}. Restore that file from a backup of the same broker. If there is none, "
         + "move the directory away and start with an empty one: the broker then rejoins as a new node and is refilled from the other brokers.",
         cause);

@@ -19,7 +19,7 @@ public enum DataDirectoryProblem
     NewerFormat,
 
     /// <summary><c>meta.json</c>, or a file that it requires, is corrupt.</summary>
-    Damaged,
+    Corrupt,
 
     /// <summary>The directory has data but no <c>meta.json</c> to identify its owner.</summary>
     IdentityMissing,

@@ -23,38 +23,38 @@ public sealed class DirectoryGeneration
 
     private DirectoryGeneration(IDisk disk) => _disk = disk;
 
-    /// <summary>This directory's generation; 0 before the first <see cref="Grow"/>.</summary>
+    /// <summary>This directory's generation; 0 before the first <see cref="Increment"/>.</summary>
     public long Current => Interlocked.Read(ref _current);
 
     /// <summary>Local evidence that this directory may have been rolled back; null if there is none.</summary>
-    public string? Doubt { get; private set; }
+    public string? RollbackEvidence { get; private set; }
 
     /// <summary>
-    /// True from a rollback until <see cref="Settle"/>. Whole replicas may have been lost, so a replica that is missing from the state journal is not
+    /// True from a rollback until <see cref="ClearRollback"/>. Whole replicas may have been lost, so a replica that is missing from the state journal is not
     /// necessarily new.
     /// </summary>
-    public bool IsForgetful { get; private set; }
+    public bool MayHaveLostReplicas { get; private set; }
 
     /// <summary>False if the file system does not report birth times, so a copy cannot be detected.</summary>
-    public bool CanTellCopies { get; private set; } = true;
+    public bool CanDetectCopies { get; private set; } = true;
 
     /// <summary>Reads the file. A missing file, as in a directory from an earlier release, does not indicate a rollback.</summary>
     public static DirectoryGeneration Load(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        var age = new DirectoryGeneration(disk);
+        var generation = new DirectoryGeneration(disk);
         try
         {
             AtomicFile.FinishReplacing(disk, Path, temporary =>
                 AtomicFile.TryRead(disk, temporary, int.MaxValue) is { } next && GenerationFile.TryDecode(next, out _) is not null);
-            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content) age.Take(content, disk.Identify(Path));
+            if (AtomicFile.TryRead(disk, Path, int.MaxValue) is { } content) generation.LoadContent(content, disk.Identify(Path));
         }
         catch (DiskException e)
         {
-            age.Doubt = $"its file {Path} cannot be read ({e.Message})";
+            generation.RollbackEvidence = $"its file {Path} cannot be read ({e.Message})";
         }
 
-        return age;
+        return generation;
     }
 
     /// <summary>
@@ -62,17 +62,17 @@ public sealed class DirectoryGeneration
     /// first persist the consequences of a suspected rollback.
     /// </summary>
     /// <param name="above">A generation that a peer has recorded, which the new generation must exceed.</param>
-    /// <param name="wentBack">True if the peer's record revealed a rollback.</param>
+    /// <param name="wasRolledBack">True if the peer's record revealed a rollback.</param>
     /// <param name="mayWait">
     /// True to keep the old generation on a full disk. Peers must not see a generation that the next startup will not find.
     /// </param>
     /// <returns>The resulting generation.</returns>
     /// <exception cref="DiskException">An I/O error.</exception>
-    public long Grow(long above = 0, bool wentBack = false, bool mayWait = false)
+    public long Increment(long above = 0, bool wasRolledBack = false, bool mayWait = false)
     {
         lock (_gate)
         {
-            IsForgetful |= wentBack || Doubt is not null;
+            MayHaveLostReplicas |= wasRolledBack || RollbackEvidence is not null;
             var next = Math.Max(_current, above) + 1;
             try
             {
@@ -87,7 +87,7 @@ public sealed class DirectoryGeneration
 
             // Handshakes read it without the lock, so it is published only now.
             Interlocked.Exchange(ref _current, next);
-            Doubt = null;
+            RollbackEvidence = null;
             return _current;
         }
     }
@@ -96,12 +96,12 @@ public sealed class DirectoryGeneration
     /// Clears <c>IsForgetful</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
     /// </summary>
     /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
-    public void Settle()
+    public void ClearRollback()
     {
         lock (_gate)
         {
-            if (!IsForgetful) return;
-            IsForgetful = false;
+            if (!MayHaveLostReplicas) return;
+            MayHaveLostReplicas = false;
             Write(_current);
         }
     }
@@ -121,19 +121,19 @@ public sealed class DirectoryGeneration
     /// Records the generation of a peer's directory, if it is higher than the recorded value. Durable on return. After an I/O error, the value is
     /// kept only in memory.
     /// </summary>
-    public void Remember(Guid nodeUuid, Guid incarnation, long age)
+    public void RecordPeer(Guid nodeUuid, Guid incarnation, long generation)
     {
         lock (_gate)
         {
             var known = _peers.Find(p => p.NodeUuid == nodeUuid);
-            if (known is not null && known.Age >= age) return;
+            if (known is not null && known.Age >= generation) return;
             if (known is not null) _peers.Remove(known);
             else if (_peers.Count == PeersMax) _peers.RemoveAt(0);
             _peers.Add(new PeerGeneration
             {
                 NodeUuid = nodeUuid,
                 Incarnation = incarnation,
-                Age = age,
+                Age = generation,
                 Before = known is null ? 0 : known.Incarnation == incarnation ? known.Before : known.Age,
             });
             try
@@ -147,26 +147,26 @@ public sealed class DirectoryGeneration
         }
     }
 
-    private void Take(byte[] content, FileIdentity? actual)
+    private void LoadContent(byte[] content, FileIdentity? actual)
     {
         if (GenerationFile.TryDecode(content, out var problem) is not { } file)
         {
-            Doubt = $"its file {Path} is corrupt ({problem})";
+            RollbackEvidence = $"its file {Path} is corrupt ({problem})";
             return;
         }
 
-        (_current, IsForgetful) = (file.Age, file.IsForgetful);
+        (_current, MayHaveLostReplicas) = (file.Age, file.IsForgetful);
         _peers.AddRange(file.Peers);
-        CanTellCopies = actual is not null;
+        CanDetectCopies = actual is not null;
         if (actual is { } identity && file.Identity is { } written && written != identity)
-            Doubt = $"its file {Path} is a copy of the file that the broker wrote";
+            RollbackEvidence = $"its file {Path} is a copy of the file that the broker wrote";
     }
 
     private void Write(long generation) => AtomicFile.Write(_disk, Path, generation, (next, identity) => Encode(next, identity));
 
     private byte[] Encode(long generation, FileIdentity? identity)
     {
-        CanTellCopies = identity is not null;
-        return new GenerationFile { Age = generation, IsForgetful = IsForgetful, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
+        CanDetectCopies = identity is not null;
+        return new GenerationFile { Age = generation, IsForgetful = MayHaveLostReplicas, Inode = identity?.Inode, BornAt = identity?.BornAt, Peers = [.. _peers] }.Encode();
     }
 }

@@ -58,7 +58,7 @@ public sealed class DiskReserve
     }
 
     /// <summary>Runs an idempotent write. While it fails because the disk is full, releases reserved space and retries. Blocks.</summary>
-    public void Cover(Action write)
+    public void RunWithReserve(Action write)
     {
         ArgumentNullException.ThrowIfNull(write);
         while (true)

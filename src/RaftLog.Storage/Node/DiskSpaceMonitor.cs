@@ -18,29 +18,29 @@ public sealed class DiskSpaceMonitor(long minFreeBytes)
     public bool AcceptsProduces => _accepts;
 
     /// <summary>Returns the free space below which produce requests are rejected, on a file system of <paramref name="totalBytes"/>.</summary>
-    public long RefuseBelow(long totalBytes) => Math.Min(minFreeBytes, totalBytes / 20);
+    public long RejectBelow(long totalBytes) => Math.Min(minFreeBytes, totalBytes / 20);
 
     /// <summary>
     /// Returns the free space at which produce requests are accepted again: 25% above the rejection threshold, to prevent flapping.
     /// </summary>
     public long ResumeFrom(long totalBytes)
     {
-        var refuseBelow = RefuseBelow(totalBytes);
-        return refuseBelow + (refuseBelow / 4);
+        var rejectBelow = RejectBelow(totalBytes);
+        return rejectBelow + (rejectBelow / 4);
     }
 
     /// <summary>Updates the state from the current free space.</summary>
     /// <returns>True when <see cref="AcceptsProduces"/> changed.</returns>
     public bool Observe(DiskSpace space) =>
-        Become(_accepts ? space.Free >= RefuseBelow(space.Total) : space.Free >= ResumeFrom(space.Total));
+        SetAccepts(_accepts ? space.Free >= RejectBelow(space.Total) : space.Free >= ResumeFrom(space.Total));
 
     /// <summary>
     /// Records a write that failed with <see cref="DiskFailure.Full"/>. This can happen despite free space, for example with a quota.
     /// </summary>
     /// <returns>True when <see cref="AcceptsProduces"/> changed.</returns>
-    public bool ObserveFullWrite() => Become(false);
+    public bool ObserveFullWrite() => SetAccepts(false);
 
-    private bool Become(bool accepts)
+    private bool SetAccepts(bool accepts)
     {
         var changed = _accepts != accepts;
         _accepts = accepts;

@@ -54,16 +54,16 @@ internal static class FailedSync
         for (var position = 0L; position < length;)
         {
             var bytes = buffer.AsSpan(0, (int)Math.Min(step, length - position));
-            var count = BlockwiseRead.Read(file, bytes, position, out var isWhole);
+            var count = BlockwiseRead.Read(file, bytes, position, out var isComplete);
             if (count == 0) break;
-            if (!isWhole && step > BlockwiseRead.BlockBytes)
+            if (!isComplete && step > BlockwiseRead.BlockBytes)
             {
                 // Continue block by block and skip unreadable blocks. Writing back their placeholder zeros would destroy the data permanently.
                 step = BlockwiseRead.BlockBytes;
                 continue;
             }
 
-            if (isWhole) file.Write(bytes[..count], position);
+            if (isComplete) file.Write(bytes[..count], position);
             position += count;
         }
 

@@ -30,9 +30,9 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     private readonly WorkerThread<IFlushable>[] _workers;
     private readonly Stack<WorkerThread<IFlushable>> _idle = new();
     private readonly IFlushObserver? _observer;
-    private readonly WriteStallPredictor _pace;
-    private IFlushable? _inTurn;
-    private TimeSpan _turnBegan;
+    private readonly WriteStallPredictor _stallPredictor;
+    private IFlushable? _runningBacklogged;
+    private TimeSpan _backloggedStartedAt;
     private int _inBackground;
     private bool _stopping;
 
@@ -49,7 +49,7 @@ public sealed class Flusher : IFlushScheduler, IDisposable
         ArgumentOutOfRangeException.ThrowIfNegative(threads);
         _observer = observer;
         _workers = new WorkerThread<IFlushable>[threads > 0 ? threads : Math.Min(8, Math.Max(2, Environment.ProcessorCount * 4))];
-        _pace = new WriteStallPredictor(pages, clock, _workers.Length);
+        _stallPredictor = new WriteStallPredictor(pages, clock, _workers.Length);
         for (var i = 0; i < _workers.Length; i++)
         {
             var number = i;
@@ -75,13 +75,13 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     }
 
     /// <inheritdoc/>
-    public FsyncScheduler? Turns { get; init; }
+    public FsyncScheduler? FsyncScheduler { get; init; }
 
     /// <inheritdoc/>
-    public bool TakesSmallWritesAtOnce => _pace.IsFast();
+    public bool AllowsInlineWrites => _stallPredictor.IsFast();
 
     /// <inheritdoc/>
-    public void SmallWriteTook(TimeSpan time) => _pace.Took(time);
+    public void RecordInlineWrite(TimeSpan time) => _stallPredictor.RecordWrite(time);
 
     /// <inheritdoc/>
     /// <remarks>After <see cref="Dispose"/> it does nothing, because no thread waits for a flush any more.</remarks>
@@ -126,16 +126,16 @@ public sealed class Flusher : IFlushScheduler, IDisposable
     {
         while (Take(worker) is { } flushable)
         {
-            _pace.Begins(number);
+            _stallPredictor.FlushStarted(number);
             var again = FlushOne(flushable);
-            _pace.Ends(number);
+            _stallPredictor.FlushEnded(number);
             lock (_gate)
             {
                 // A requeued flushable needs no wake-up, because this thread takes the next flushable immediately.
                 var dirty = _states[flushable] == FlushState.RunningAndDirty;
                 _states.Remove(flushable);
                 if (flushable.Priority == FlushPriority.Background) _inBackground--;
-                if (flushable == _inTurn) _inTurn = null;
+                if (flushable == _runningBacklogged) _runningBacklogged = null;
                 if (again || dirty) Enqueue(flushable);
             }
         }
@@ -208,15 +208,15 @@ public sealed class Flusher : IFlushScheduler, IDisposable
 
     private IFlushable? NextOrdinary()
     {
-        if (Turns is null) return _ordinary.TryDequeue(out var any) ? any : null;
+        if (FsyncScheduler is null) return _ordinary.TryDequeue(out var any) ? any : null;
         if (_ordinary.Count + _backlogged.Count == 0) return null;
-        var sliceBytes = Turns.SliceBytes;
+        var sliceBytes = FsyncScheduler.SliceBytes;
         while (true)
         {
-            if (_backlogged.Count > 0 && (_inTurn is null || Turns.Now - _turnBegan >= BacklogTimeout))
+            if (_backlogged.Count > 0 && (_runningBacklogged is null || FsyncScheduler.Now - _backloggedStartedAt >= BacklogTimeout))
             {
-                _turnBegan = Turns.Now;
-                return _inTurn = _backlogged.Dequeue();
+                _backloggedStartedAt = FsyncScheduler.Now;
+                return _runningBacklogged = _backlogged.Dequeue();
             }
 
             if (!_ordinary.TryDequeue(out var next)) break;

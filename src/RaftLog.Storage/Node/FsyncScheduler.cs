@@ -16,10 +16,10 @@ public sealed class FsyncScheduler(TimeProvider time)
     internal const int SliceBytesMax = 8 << 20;
 
     /// <summary>Slicing stays on for this long after a low-volume log's fsync, so a rarely written log costs other logs little.</summary>
-    internal static readonly TimeSpan Expectation = TimeSpan.FromMilliseconds(250);
+    internal static readonly TimeSpan LowVolumeWindow = TimeSpan.FromMilliseconds(250);
 
-    private const int SyncsPerTurn = 3;
-    private static readonly TimeSpan TurnMin = TimeSpan.FromMilliseconds(1);
+    private const int SyncsPerSlice = 3;
+    private static readonly TimeSpan SliceDurationMin = TimeSpan.FromMilliseconds(1);
 
     /// <summary>The fastest fsync measurement expires after this time, to adapt to a disk that has become slower.</summary>
     private static readonly TimeSpan QuickestAgeMax = TimeSpan.FromSeconds(5);
@@ -27,8 +27,8 @@ public sealed class FsyncScheduler(TimeProvider time)
     private readonly object _gate = new();
     private readonly long _origin = time.GetTimestamp();
     private long _sharedUntilTicks;
-    private long _modestBegun;
-    private long _modestEnded;
+    private long _lowVolumeBegun;
+    private long _lowVolumeEnded;
     private (TimeSpan Took, TimeSpan At)? _quickest;
     private volatile int _sliceBytes = SliceBytesMin;
 
@@ -38,20 +38,20 @@ public sealed class FsyncScheduler(TimeProvider time)
     /// <summary>Monotonic time since an arbitrary origin.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_origin);
 
-    private TimeSpan Turn => _quickest?.Took * SyncsPerTurn is { } turn && turn > TurnMin ? turn : TurnMin;
+    private TimeSpan SliceDuration => _quickest?.Took * SyncsPerSlice is { } turn && turn > SliceDurationMin ? turn : SliceDurationMin;
 
     /// <summary>Called when a low-volume log starts an fsync.</summary>
-    internal void BeginModest() => Interlocked.Increment(ref _modestBegun);
+    internal void BeginLowVolumeSync() => Interlocked.Increment(ref _lowVolumeBegun);
 
     /// <summary>Called when a low-volume log finishes an fsync.</summary>
-    internal void EndModest(TimeSpan began)
+    internal void EndLowVolumeSync(TimeSpan began)
     {
         var now = Now;
         lock (_gate)
         {
             if (_quickest is not var (took, at) || now - began < took || now - at > QuickestAgeMax) _quickest = (now - began, now);
-            Volatile.Write(ref _sharedUntilTicks, (now + Expectation).Ticks);
-            _modestEnded++;
+            Volatile.Write(ref _sharedUntilTicks, (now + LowVolumeWindow).Ticks);
+            _lowVolumeEnded++;
             Monitor.PulseAll(_gate);
         }
     }
@@ -60,18 +60,18 @@ public sealed class FsyncScheduler(TimeProvider time)
     /// Called before syncing a slice. Waits for the low-volume fsyncs already in progress, at most one turn for each. Later fsyncs queue behind the
     /// slice.
     /// </summary>
-    internal void GiveWay()
+    internal void WaitForLowVolumeSyncs()
     {
-        var begun = Interlocked.Read(ref _modestBegun);
+        var begun = Interlocked.Read(ref _lowVolumeBegun);
         lock (_gate)
         {
-            while (_modestEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(Turn.TotalMilliseconds))) continue;
+            while (_lowVolumeEnded < begun && Monitor.Wait(_gate, (int)Math.Ceiling(SliceDuration.TotalMilliseconds))) continue;
         }
     }
 
     /// <summary>Adjusts the slice size according to the duration of a full slice's fsync.</summary>
-    internal void SliceTook(TimeSpan duration)
+    internal void RecordSliceDuration(TimeSpan duration)
     {
-        lock (_gate) _sliceBytes = Math.Clamp(_sliceBytes + (duration < Turn ? _sliceBytes / 16 : -_sliceBytes / 8), SliceBytesMin, SliceBytesMax);
+        lock (_gate) _sliceBytes = Math.Clamp(_sliceBytes + (duration < SliceDuration ? _sliceBytes / 16 : -_sliceBytes / 8), SliceBytesMin, SliceBytesMax);
     }
 }

@@ -10,16 +10,16 @@ public interface IFlushScheduler
     void Schedule(IFlushable flushable);
 
     /// <summary>The fair fsync scheduler; null if fair scheduling is off.</summary>
-    FsyncScheduler? Turns => null;
+    FsyncScheduler? FsyncScheduler => null;
 
     /// <summary>
     /// True if a small write to the page cache is unlikely to block, so a pump may write inline. A blocked pump would stall the connections or ticks
     /// that its thread serves. Never blocks.
     /// </summary>
-    bool TakesSmallWritesAtOnce => true;
+    bool AllowsInlineWrites => true;
 
     /// <summary>Reports the duration of a pump's inline write.</summary>
-    void SmallWriteTook(TimeSpan time)
+    void RecordInlineWrite(TimeSpan time)
     {
     }
 }

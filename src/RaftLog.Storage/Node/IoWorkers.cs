@@ -38,7 +38,7 @@ public sealed class DelegateIoJob(Action action) : IIoJob
 public sealed class IoWorkers : IIoScheduler, IDisposable
 {
     /// <summary>The default number of threads.</summary>
-    public const int UsualThreads = 4;
+    public const int DefaultThreads = 4;
 
     private readonly Lock _gate = new();
     private readonly Queue<IIoJob> _queue = new();
@@ -54,7 +54,7 @@ public sealed class IoWorkers : IIoScheduler, IDisposable
     /// <param name="threads">The number of threads; at least 1.</param>
     /// <param name="queueMax">The maximum number of queued jobs. Further jobs are rejected.</param>
     /// <param name="onEscapedException">Called on the worker thread when a job throws; must not throw.</param>
-    public IoWorkers(int threads = UsualThreads, int queueMax = 4096, Action<IIoJob, Exception>? onEscapedException = null)
+    public IoWorkers(int threads = DefaultThreads, int queueMax = 4096, Action<IIoJob, Exception>? onEscapedException = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(queueMax, 1);

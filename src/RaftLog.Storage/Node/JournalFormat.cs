@@ -75,7 +75,7 @@ internal static class JournalFormat
     }
 
     /// <summary>Creates the error for a journal from a newer version, whose message must not suggest corruption.</summary>
-    public static StateJournalCorruptException Newer(string problem) => new(
+    public static StateJournalCorruptException UnsupportedVersion(string problem) => new(
         $"{StateJournal.Path} {problem}. Start the broker with the version that wrote it, or a later one. Nothing was changed.");
 
     /// <summary>Reads the header. Returns false and the reason if it is invalid.</summary>
@@ -92,22 +92,22 @@ internal static class JournalFormat
         var version = BinaryPrimitives.ReadUInt16LittleEndian(slot[4..]);
         problem = "it has an invalid magic number";
         if (BinaryPrimitives.ReadUInt32LittleEndian(slot) != Magic) return false;
-        if (version != Version) throw Newer($"has format {version}, but this version of RaftLog supports formats up to {Version}");
+        if (version != Version) throw UnsupportedVersion($"has format {version}, but this version of RaftLog supports formats up to {Version}");
         nodeUuid = new Guid(slot.Slice(8, 16), bigEndian: true);
         generation = BinaryPrimitives.ReadInt64LittleEndian(slot[24..]);
         return true;
     }
 
     /// <summary>Writes a record and returns its CRC, which the next record stores.</summary>
-    public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPosition place, uint headerCrc)
+    public static uint WriteRecord(Span<byte> slot, in JournalRecord record, in JournalPosition position, uint headerCrc)
     {
-        BinaryPrimitives.WriteUInt32LittleEndian(slot[4..], place.PreviousCrc);
-        BinaryPrimitives.WriteUInt32LittleEndian(slot[8..], place.Slot);
+        BinaryPrimitives.WriteUInt32LittleEndian(slot[4..], position.PreviousCrc);
+        BinaryPrimitives.WriteUInt32LittleEndian(slot[8..], position.Slot);
         WriteUuid(slot[12..], record.Group.TopicId);
         BinaryPrimitives.WriteInt32LittleEndian(slot[28..], record.Group.Partition);
         BinaryPrimitives.WriteInt32LittleEndian(slot[32..], record.State.Term.Value);
         BinaryPrimitives.WriteInt32LittleEndian(slot[36..], record.State.Vote.Value);
-        BinaryPrimitives.WriteUInt32LittleEndian(slot[40..], place.SyncedSlots);
+        BinaryPrimitives.WriteUInt32LittleEndian(slot[40..], position.SyncedSlots);
         WriteUuid(slot[44..], record.State.ReplicaUuid);
         slot[60] = (byte)record.Kind;
         slot[61] = (byte)record.State.Flags;
@@ -122,11 +122,11 @@ internal static class JournalFormat
 
     /// <summary>True when the slot holds a record that was written there, in this generation of the file.</summary>
     public static bool IsIntact(ReadOnlySpan<byte> slot, uint slotNumber, uint headerCrc) =>
-        CrcOf(slot) == Crc32C.Append(headerCrc, slot[4..SlotBytes]) && ReadPlace(slot).Slot == slotNumber;
+        CrcOf(slot) == Crc32C.Append(headerCrc, slot[4..SlotBytes]) && ReadPosition(slot).Slot == slotNumber;
 
     public static uint CrcOf(ReadOnlySpan<byte> slot) => BinaryPrimitives.ReadUInt32LittleEndian(slot);
 
-    public static JournalPosition ReadPlace(ReadOnlySpan<byte> slot) => new(
+    public static JournalPosition ReadPosition(ReadOnlySpan<byte> slot) => new(
         BinaryPrimitives.ReadUInt32LittleEndian(slot[8..]),
         BinaryPrimitives.ReadUInt32LittleEndian(slot[4..]),
         BinaryPrimitives.ReadUInt32LittleEndian(slot[40..]));

@@ -18,7 +18,7 @@ internal sealed class JournalContent
     public required uint LastCrc { get; init; }
 
     /// <summary>True if non-zero bytes follow the last valid record. They must be cleared before the next write.</summary>
-    public required bool HasRemains { get; init; }
+    public required bool HasTornTail { get; init; }
 }
 
 /// <summary>Reads a journal, and distinguishes a torn tail, which is truncated, from corruption, which fails the startup.</summary>
@@ -54,7 +54,7 @@ internal sealed class JournalRecovery
     /// <exception cref="StateJournalCorruptException">
     /// The file is corrupt or has another version. It must be kept, because it may hold the only copy of the votes.
     /// </exception>
-    public static bool IsWhole(IDisk disk, string path, Guid nodeUuid) => !Run(disk, path, nodeUuid).HasRemains;
+    public static bool IsComplete(IDisk disk, string path, Guid nodeUuid) => !Run(disk, path, nodeUuid).HasTornTail;
 
     public static StateJournalCorruptException Corrupt(string path, string problem, Exception? cause = null) => new(
         $"{path} is corrupt: {problem}. It stores this broker's Raft votes, and losing a vote can lose acknowledged records, so the "
@@ -86,7 +86,7 @@ internal sealed class JournalRecovery
             crc = JournalFormat.CrcOf(Slot(next));
         }
 
-        RefuseIfFlushed(next, slots, crc);
+        ThrowIfTailWasSynced(next, slots, crc);
         var writtenWith = JournalFormat.RecordsWrittenWith(_content);
         if (next - 1 < writtenWith) throw Corrupt(_path, $"it was written with {writtenWith} records, but only {next - 1} remain");
         return new JournalContent
@@ -96,7 +96,7 @@ internal sealed class JournalRecovery
             States = _states,
             Slots = next - 1,
             LastCrc = crc,
-            HasRemains = _content.AsSpan((int)(next * JournalFormat.SlotBytes)).ContainsAnyExcept((byte)0),
+            HasTornTail = _content.AsSpan((int)(next * JournalFormat.SlotBytes)).ContainsAnyExcept((byte)0),
         };
     }
 
@@ -104,13 +104,13 @@ internal sealed class JournalRecovery
         _content.AsSpan(checked((int)(slot * JournalFormat.SlotBytes)), JournalFormat.SlotBytes);
 
     private bool Continues(uint slot, uint previousCrc) =>
-        JournalFormat.IsIntact(Slot(slot), slot, _headerCrc) && JournalFormat.ReadPlace(Slot(slot)).PreviousCrc == previousCrc;
+        JournalFormat.IsIntact(Slot(slot), slot, _headerCrc) && JournalFormat.ReadPosition(Slot(slot)).PreviousCrc == previousCrc;
 
     private void Apply(uint slot)
     {
         if (!JournalFormat.TryReadRecord(Slot(slot), out var record))
         {
-            throw JournalFormat.Newer($"contains a record ({slot}) of a type that this version of RaftLog does not support");
+            throw JournalFormat.UnsupportedVersion($"contains a record ({slot}) of a type that this version of RaftLog does not support");
         }
 
         if (record.Kind == JournalRecordKind.Deleted)
@@ -127,20 +127,20 @@ internal sealed class JournalRecovery
         _states[record.Group] = record.State;
     }
 
-    private void RefuseIfFlushed(uint end, uint slots, uint previousCrc)
+    private void ThrowIfTailWasSynced(uint end, uint slots, uint previousCrc)
     {
         for (var later = end + 1; later < slots; later++)
         {
-            if (JournalFormat.IsIntact(Slot(later), later, _headerCrc) && JournalFormat.ReadPlace(Slot(later)).SyncedSlots >= end)
+            if (JournalFormat.IsIntact(Slot(later), later, _headerCrc) && JournalFormat.ReadPosition(Slot(later)).SyncedSlots >= end)
             {
                 throw Corrupt(_path, $"record {end} is unreadable, but record {later} shows that it had been fsynced");
             }
         }
 
-        if (end < slots && IsOneBitAway(end, previousCrc)) throw Corrupt(_path, $"record {end} has a flipped bit");
+        if (end < slots && HasSingleBitError(end, previousCrc)) throw Corrupt(_path, $"record {end} has a flipped bit");
     }
 
-    private bool IsOneBitAway(uint slot, uint previousCrc)
+    private bool HasSingleBitError(uint slot, uint previousCrc)
     {
         // An all-zero slot is preallocated space. Any intact record has too many set bits to be one bit away from it.
         if (!Slot(slot).ContainsAnyExcept((byte)0)) return false;
@@ -150,7 +150,7 @@ internal sealed class JournalRecovery
         {
             candidate[bit / 8] ^= (byte)(1 << (bit % 8));
             if (JournalFormat.IsIntact(candidate, slot, _headerCrc)
-                && JournalFormat.ReadPlace(candidate).PreviousCrc == previousCrc)
+                && JournalFormat.ReadPosition(candidate).PreviousCrc == previousCrc)
             {
                 return true;
             }

@@ -31,7 +31,7 @@ internal sealed class JournalWriter : IDisposable
         try
         {
             // After kill -9, the last records may exist only in the page cache. The broker is about to rely on them, so they are synced below.
-            if (content.HasRemains) file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
+            if (content.HasTornTail) file.SetLength(((long)content.Slots + 1) * JournalFormat.SlotBytes);
             var writer = new JournalWriter(file, content.HeaderCrc, content.Generation, extensionRecords)
             {
                 Slots = content.Slots,

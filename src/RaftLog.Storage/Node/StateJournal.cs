@@ -55,7 +55,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     public long SyncedTicket => Interlocked.Read(ref _syncedTicket);
 
     /// <summary>True when every save so far is durable.</summary>
-    public bool IsSettled
+    public bool IsFullySynced
     {
         get { lock (_gate) return SyncedTicket == _lastTicket; }
     }
@@ -91,7 +91,7 @@ public sealed class StateJournal : IFlushable, IDisposable
     internal static StateJournal Open(IDisk disk, Guid nodeUuid, IFlushScheduler scheduler, StateJournalOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(scheduler);
-        AtomicFile.FinishReplacing(disk, Path, temporary => JournalRecovery.IsWhole(disk, temporary, nodeUuid));
+        AtomicFile.FinishReplacing(disk, Path, temporary => JournalRecovery.IsComplete(disk, temporary, nodeUuid));
 
         // Delete any unfinished rewrite. The directory fsync also covers a rewrite that crashed just after its rename, which must be durable before
         // votes are read from that file.

@@ -19,44 +19,44 @@ internal sealed class WriteStallPredictor(DirtyPages pages, Func<long> clock, in
     /// <summary>
     /// A write that lasts this long has blocked. Page cache writes take microseconds, and preemption on busy CPUs adds less than this.
     /// </summary>
-    private const int SleptAfterMs = 50;
+    private const int SlowWriteMs = 50;
 
-    private const int CautionMs = 1000;
-    private const int LookEveryMs = 100;
+    private const int SuspensionMs = 1000;
+    private const int PollIntervalMs = 100;
 
     private readonly long[] _busySince = new long[threads];
-    private long _cautiousUntil = long.MinValue;
-    private long _nextLook = long.MinValue;
+    private long _suspendedUntil = long.MinValue;
+    private long _nextPoll = long.MinValue;
 
     /// <summary>Called when a flusher thread starts a flush.</summary>
-    public void Begins(int thread) => Volatile.Write(ref _busySince[thread], clock() + 1);
+    public void FlushStarted(int thread) => Volatile.Write(ref _busySince[thread], clock() + 1);
 
     /// <summary>Called when a flusher thread finishes a flush.</summary>
-    public void Ends(int thread) => Volatile.Write(ref _busySince[thread], 0);
+    public void FlushEnded(int thread) => Volatile.Write(ref _busySince[thread], 0);
 
     /// <summary>Records the duration of a pump's inline write.</summary>
-    public void Took(TimeSpan time)
+    public void RecordWrite(TimeSpan time)
     {
-        if (time.TotalMilliseconds >= SleptAfterMs) BeCautious(clock());
+        if (time.TotalMilliseconds >= SlowWriteMs) SuspendInlineWrites(clock());
     }
 
     /// <summary>True if a small write is unlikely to block. Thread-safe; never blocks.</summary>
     public bool IsFast()
     {
         var now = clock();
-        if (now < Volatile.Read(ref _cautiousUntil)) return false;
+        if (now < Volatile.Read(ref _suspendedUntil)) return false;
         foreach (ref var busySince in _busySince.AsSpan())
         {
             var since = Volatile.Read(ref busySince);
             if (since != 0 && now - since >= HangingAfterMs) return false;
         }
 
-        var nextLook = Volatile.Read(ref _nextLook);
-        if (now < nextLook || Interlocked.CompareExchange(ref _nextLook, now + LookEveryMs, nextLook) != nextLook) return true;
-        if (!pages.AreMany()) return true;
-        BeCautious(now);
+        var nextPoll = Volatile.Read(ref _nextPoll);
+        if (now < nextPoll || Interlocked.CompareExchange(ref _nextPoll, now + PollIntervalMs, nextPoll) != nextPoll) return true;
+        if (!pages.IsAboveThreshold()) return true;
+        SuspendInlineWrites(now);
         return false;
     }
 
-    private void BeCautious(long now) => Volatile.Write(ref _cautiousUntil, now + CautionMs);
+    private void SuspendInlineWrites(long now) => Volatile.Write(ref _suspendedUntil, now + SuspensionMs);
 }

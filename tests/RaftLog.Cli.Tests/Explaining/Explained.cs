@@ -42,7 +42,7 @@ internal sealed record Explained(Outcome Outcome)
     internal static async Task<Explained> UntilAsync(Shell shell, string question, Func<Explained, bool> holds)
     {
         var line = $"explain {question}{(question.Contains("--for", StringComparison.Ordinal) ? "" : " --for 300ms")} -o json";
-        var outcome = await shell.UntilAsync(line, outcome => outcome.ExitCode == ExitCode.Done && new Explained(outcome) is { IsWhole: true } seen && holds(seen));
+        var outcome = await shell.UntilAsync(line, outcome => outcome.ExitCode == ExitCode.Success && new Explained(outcome) is { IsWhole: true } seen && holds(seen));
         TestContext.Current.TestOutputHelper?.WriteLine(outcome.Out);
         return new Explained(outcome);
     }

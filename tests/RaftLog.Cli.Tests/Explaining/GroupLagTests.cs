@@ -185,8 +185,8 @@ public class GroupLagTests(LiveCluster live)
         var seen = await Explained.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
 
         Assert.Contains(scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
-        Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.Word));
-        Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name => Assert.Equal("NAME", Phrases.Word(name)));
+        Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.ShellArgument));
+        Assert.All(["--yes", "it's", "it\u2019s", @"a\"], static name => Assert.Equal("NAME", Phrases.ShellArgument(name)));
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public class GroupLagTests(LiveCluster live)
         (await scene.RunAsync("explain group payments")).Fails(ExitCode.NotFound, "There is no group");
         (await scene.RunAsync("explain partition payments/0")).Fails(ExitCode.NotFound, "There is no topic");
         (await scene.RunAsync("explain partition orders/3")).Fails(ExitCode.NotFound, "The highest partition is 2");
-        (await scene.RunAsync("explain partition orders")).Fails(ExitCode.WrongUse, "such as orders/0");
-        (await scene.RunAsync("explain slow --for 1h")).Fails(ExitCode.WrongUse, "from 100ms to 2m");
+        (await scene.RunAsync("explain partition orders")).Fails(ExitCode.UsageError, "such as orders/0");
+        (await scene.RunAsync("explain slow --for 1h")).Fails(ExitCode.UsageError, "from 100ms to 2m");
     }
 }

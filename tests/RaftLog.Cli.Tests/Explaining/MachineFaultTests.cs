@@ -24,7 +24,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         _shell = live.WithoutBroker();
         _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Server!.KafkaEndpoints[0]}";
         _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Server!.AdminEndpoint}";
-        await _shell.UntilAsync("topic create orders --replicas 3", static outcome => outcome.ExitCode is ExitCode.Done or ExitCode.Conflict);
+        await _shell.UntilAsync("topic create orders --replicas 3", static outcome => outcome.ExitCode is ExitCode.Success or ExitCode.Conflict);
         await Explained.WellAsync(_shell, Question, "3 of 3");
     }
 

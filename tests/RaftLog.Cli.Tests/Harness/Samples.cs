@@ -40,7 +40,7 @@ internal static class Samples
     {
         var (dev, client) = await StartDevAsync(scene.Live, scene.Shell);
         foreach (var value in new[] { "one", "two", "three" }) await client.DoAsync($"produce {scene.Orders} -k key", value);
-        (await dev.InterruptAsync()).Expect(ExitCode.Done);
+        (await dev.InterruptAsync()).Expect(ExitCode.Success);
         return null;
     }
 

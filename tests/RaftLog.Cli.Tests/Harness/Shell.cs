@@ -27,7 +27,7 @@ internal sealed class Shell(string folder)
     internal Task<Outcome> RunAsync(string[] words, byte[]? input = null) => Start(words, new MemoryStream(input ?? [])).Ended;
 
     /// <summary>Runs a command that has to succeed.</summary>
-    internal async Task<Outcome> DoAsync(string line, string input = "") => (await RunAsync(line, input)).Expect(ExitCode.Done);
+    internal async Task<Outcome> DoAsync(string line, string input = "") => (await RunAsync(line, input)).Expect(ExitCode.Success);
 
     /// <summary>Repeats a command until its outcome is the expected one: brokers learn of a change one after the other.</summary>
     internal async Task<Outcome> UntilAsync(string line, Func<Outcome, bool> isThere)
@@ -60,13 +60,13 @@ internal sealed class Shell(string folder)
             Out = output ?? results,
             Error = errors.Writer(),
             Variables = new Dictionary<string, string>(Variables),
-            Folder = folder,
+            WorkingDirectory = folder,
             ReadHidden = () => typed.ReadLine() ?? "",
             RunBroker = (arguments, stop) => new BrokerProgram(results.Writer(), errors.Writer(), RunningServer.StartAsync, TimeProvider.System).RunAsync(arguments, stop),
-            UsualAdminPort = UsualAdminPort,
-            IsInTerminal = IsTerminal,
-            IsOutTerminal = IsTerminal && !IsPiped,
-            IsErrorTerminal = IsTerminal,
+            DefaultAdminPort = UsualAdminPort,
+            IsStdinTerminal = IsTerminal,
+            IsStdoutTerminal = IsTerminal && !IsPiped,
+            IsStderrTerminal = IsTerminal,
         };
     }
 

@@ -31,7 +31,7 @@ public class AccessTests(LiveCluster live)
 
         Assert.Equal(2, (await scene.DoAsync("acl list --user alice --topic orders.eu -o json")).Items.Length);
         (await scene.RunAsync("acl remove --user alice --topic orders.eu --yes")).Fails(ExitCode.NotFound);
-        (await scene.RunAsync("acl remove --user alice")).Fails(ExitCode.WrongUse, "--yes");
+        (await scene.RunAsync("acl remove --user alice")).Fails(ExitCode.UsageError, "--yes");
         await scene.DoAsync("acl remove --user alice --yes");
 
         Assert.Equal(scene.Own("User:alice deny describe-configs topic orders.eu literal 127.0.0.2"), (await scene.DoAsync("acl list --user alice")).Rows[1..].Single());
@@ -61,7 +61,7 @@ public class AccessTests(LiveCluster live)
     [InlineData("quota set --user u --default-user request_percentage=1", "cannot be combined with --default-user")]
     [InlineData("quota unset --user u --default-ip", "cannot be combined with a user")]
     public async Task Words_that_make_no_sense_are_refused_before_a_broker_is_asked(string line, string why) =>
-        (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.WrongUse, why);
+        (await live.WithoutBroker().RunAsync(line)).Fails(ExitCode.UsageError, why);
 
     [Fact]
     public async Task A_password_is_changed_for_both_mechanisms_and_goes_with_its_user()
@@ -91,7 +91,7 @@ public class AccessTests(LiveCluster live)
         var scene = new Scene(live);
         scene.Shell.IsTerminal = isTerminal;
 
-        (await scene.RunAsync("user add alice", input)).Fails(ExitCode.WrongUse, why);
+        (await scene.RunAsync("user add alice", input)).Fails(ExitCode.UsageError, why);
 
         Assert.DoesNotContain(scene.Own("alice"), (await scene.DoAsync("user list")).Out, StringComparison.Ordinal);
     }

@@ -39,11 +39,11 @@ public partial class BenchTests(LiveCluster live)
     public async Task A_record_that_is_held_up_counts_from_when_it_was_due()
     {
         var pace = new SendSchedule(perSecond: 1_000_000_000);
-        var first = await pace.DueAsync(0, Ct);
+        var first = await pace.WaitUntilDueAsync(0, Ct);
         var stalled = Stopwatch.GetTimestamp();
         SpinWait.SpinUntil(() => Stopwatch.GetElapsedTime(stalled) > TimeSpan.FromMilliseconds(1));
 
-        Assert.Equal(first + (Stopwatch.Frequency / 1_000_000), await pace.DueAsync(1000, Ct));
+        Assert.Equal(first + (Stopwatch.Frequency / 1_000_000), await pace.WaitUntilDueAsync(1000, Ct));
     }
 
     [GeneratedRegex(WritingBench.TopicPrefix + "[0-9a-f]{8}")]

@@ -29,8 +29,8 @@ public class ClusterTests(LiveCluster live)
         var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome => !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal));
         removal.Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
         (await scene.RunAsync("cluster node drain 9 --yes")).Fails(ExitCode.NotFound, "The broker ids are 1, 2, 3.");
-        (await scene.RunAsync("cluster node drain three")).Fails(ExitCode.WrongUse, "a whole number");
-        (await scene.RunAsync("cluster rebalance --replicas 2")).Fails(ExitCode.WrongUse, "needs a --topic");
+        (await scene.RunAsync("cluster node drain three")).Fails(ExitCode.UsageError, "a whole number");
+        (await scene.RunAsync("cluster rebalance --replicas 2")).Fails(ExitCode.UsageError, "needs a --topic");
         (await scene.RunAsync("cluster rebalance --topic orders --replicas 4 --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
         (await scene.RunAsync("cluster features upgrade group.version=0 --yes")).Fails(ExitCode.Failed, "is at level 1");
         (await scene.RunAsync("cluster features upgrade warp --yes")).Fails(ExitCode.NotFound, "group.version");

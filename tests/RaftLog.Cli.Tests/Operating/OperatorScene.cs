@@ -50,7 +50,7 @@ internal static class OperatorScene
     /// <summary>Runs a command that refuses to plan while a partition or a voter is in an election, which a busy machine may cause at any time.</summary>
     internal static async Task<Outcome> ChangeAsync(Scene scene, string line)
     {
-        var outcome = (await scene.Shell.UntilAsync(scene.Own(line), static outcome => outcome.ExitCode != ExitCode.Conflict)).Expect(ExitCode.Done);
+        var outcome = (await scene.Shell.UntilAsync(scene.Own(line), static outcome => outcome.ExitCode != ExitCode.Conflict)).Expect(ExitCode.Success);
         await scene.SettleAsync();
         return outcome;
     }

@@ -11,10 +11,10 @@ public class PlacementTests
         var partitions = Topic("small", 48, [1, 2, 3]).Concat(Topic("large", 4, [1, 2, 3])).ToList();
         var placement = new Placement(Brokers(4), partitions);
 
-        placement.EvenOutReplicas();
+        placement.BalanceReplicas();
 
-        Assert.Equal(39, placement.Moves.Sum(static move => move.Copies));
-        Assert.Equal(3, placement.Moves.Count(static move => move.Partition.Topic == "large"));
+        Assert.Equal(39, placement.Reassignments.Sum(static move => move.Copies));
+        Assert.Equal(3, placement.Reassignments.Count(static move => move.Partition.Topic == "large"));
     }
 
     [Fact]
@@ -23,10 +23,10 @@ public class PlacementTests
         var partitions = Topic("t", 9, [1, 2, 3]).ToList();
         var placement = new Placement(Brokers(3), partitions);
 
-        placement.EvenOutLeaders();
+        placement.BalanceLeaders();
 
         Assert.Equal([3, 3, 3], After(placement, partitions).CountBy(static p => p.Replicas[0]).Select(static led => led.Value));
-        Assert.All(placement.Moves, static move => Assert.Equal(0, move.Copies));
+        Assert.All(placement.Reassignments, static move => Assert.Equal(0, move.Copies));
     }
 
     [Fact]
@@ -35,19 +35,19 @@ public class PlacementTests
         BrokerDescription[] brokers = [new() { Id = 1, Rack = "a" }, new() { Id = 2, Rack = "b" }, new() { Id = 3, Rack = "a" }, new() { Id = 4, Rack = "b" }];
         var placement = new Placement(brokers, Topic("t", 1, [1, 2]).Concat(Topic("other", 5, [4])));
 
-        placement.Empty(2);
+        placement.Drain(2);
 
-        Assert.Equal([1, 4], Assert.Single(placement.Moves).To);
+        Assert.Equal([1, 4], Assert.Single(placement.Reassignments).To);
     }
 
     [Fact]
     public void A_broker_is_not_emptied_at_the_price_of_a_replica()
     {
-        var failure = Assert.Throws<CliException>(() => new Placement(Brokers(3), Topic("t", 1, [1, 2, 3])).Empty(3));
+        var failure = Assert.Throws<CliException>(() => new Placement(Brokers(3), Topic("t", 1, [1, 2, 3])).Drain(3));
 
         Assert.Equal(ExitCode.Conflict, failure.ExitCode);
         Assert.EndsWith("raftlog cluster rebalance --topic t --replicas 2", failure.Advice, StringComparison.Ordinal);
-        Assert.Equal("Start another broker.", Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Empty(1)).Advice);
+        Assert.Equal("Start another broker.", Assert.Throws<CliException>(() => new Placement(Brokers(1), Topic("t", 1, [1])).Drain(1)).Advice);
     }
 
     [Theory]
@@ -57,9 +57,9 @@ public class PlacementTests
     {
         var placement = new Placement(Brokers(4), Topic("t", 4, [2, 1]));
 
-        placement.Resize(replicas);
+        placement.SetReplicationFactor(replicas);
 
-        Assert.Equal(Enumerable.Repeat((2, replicas), 4), placement.Moves.Select(static move => (move.To[0], move.To.Distinct().Count())));
+        Assert.Equal(Enumerable.Repeat((2, replicas), 4), placement.Reassignments.Select(static move => (move.To[0], move.To.Distinct().Count())));
     }
 
     [Theory]
@@ -78,18 +78,18 @@ public class PlacementTests
             var plan = Balance(before);
             var after = After(plan, before);
 
-            Assert.All(plan.Moves, move => Assert.True(move.To.Distinct().Count() == move.From.Count && RacksOf(move.To) >= RacksOf(move.From), $"seed {seed}"));
+            Assert.All(plan.Reassignments, move => Assert.True(move.To.Distinct().Count() == move.From.Count && RacksOf(move.To) >= RacksOf(move.From), $"seed {seed}"));
             var loads = brokers.ConvertAll(broker => after.Count(p => p.Replicas.Contains(broker.Id)));
             Assert.True(hasRacks || loads.Max() - loads.Min() <= 1, $"seed {seed}");
-            Assert.False(Balance(after).Moves.Any(), $"seed {seed}");
+            Assert.False(Balance(after).Reassignments.Any(), $"seed {seed}");
 
             int RacksOf(IReadOnlyList<int> replicas) => replicas.DistinctBy(id => brokers[id - 1].Rack).Count();
 
             Placement Balance(List<(TopicPartition, IReadOnlyList<int>)> partitions)
             {
                 var placement = new Placement(brokers, partitions);
-                placement.EvenOutReplicas();
-                placement.EvenOutLeaders();
+                placement.BalanceReplicas();
+                placement.BalanceLeaders();
                 return placement;
             }
         }
@@ -101,5 +101,5 @@ public class PlacementTests
         Enumerable.Range(0, partitions).Select(index => (new TopicPartition(name, index), replicas));
 
     private static List<(TopicPartition Name, IReadOnlyList<int> Replicas)> After(Placement placement, List<(TopicPartition Name, IReadOnlyList<int> Replicas)> before) =>
-        before.ConvertAll(p => (p.Name, placement.Moves.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas));
+        before.ConvertAll(p => (p.Name, placement.Reassignments.FirstOrDefault(move => move.Partition == p.Name)?.To ?? p.Replicas));
 }

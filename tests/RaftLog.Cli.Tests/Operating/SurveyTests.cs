@@ -27,7 +27,7 @@ public class SurveyTests
     public void A_replica_that_a_move_fills_is_no_problem()
     {
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1], InSyncReplicas = [1] });
-        var moving = survey with { Moves = new Dictionary<TopicPartition, Reassignment> { [new("t", 0)] = new() { Replicas = [2, 1], Adding = [2], Removing = [1] } } };
+        var moving = survey with { Reassignments = new Dictionary<TopicPartition, Reassignment> { [new("t", 0)] = new() { Replicas = [2, 1], Adding = [2], Removing = [1] } } };
 
         Assert.Equal("underReplicated", Assert.Single(new Diagnosis(survey).Findings).Code);
         Assert.Equal("healthy", new Diagnosis(moving).Health);
@@ -50,12 +50,12 @@ public class SurveyTests
         TopicPartition name = new("t", 0);
         var survey = Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = [2, 1, 4] }) with
         {
-            Moves = new Dictionary<TopicPartition, Reassignment> { [name] = new() { Replicas = [2, 1, 4], Adding = [2], Removing = [4] } },
+            Reassignments = new Dictionary<TopicPartition, Reassignment> { [name] = new() { Replicas = [2, 1, 4], Adding = [2], Removing = [4] } },
         };
         var resumed = new ReassignmentRunner(survey, []);
 
-        Assert.Equal(name, resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 4)));
-        Assert.Null(resumed.FindStray(new HashSet<TopicPartition> { name }, On(1, 2)));
+        Assert.Equal(name, resumed.FindMisplaced(new HashSet<TopicPartition> { name }, On(1, 4)));
+        Assert.Null(resumed.FindMisplaced(new HashSet<TopicPartition> { name }, On(1, 2)));
 
         static IReadOnlyList<TopicDescription> On(params int[] replicas) => Survey([1, 2, 3], new PartitionDescription { Leader = 1, Replicas = replicas }).Topics;
     }
@@ -73,8 +73,8 @@ public class SurveyTests
     [Fact]
     public void A_vote_is_handed_on_where_that_keeps_their_number_odd()
     {
-        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3]), 3) is { Heir.Id: 4, Voters: 3 });
-        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3, 4]), 3) is { Heir: null, Voters: 3 });
+        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3]), 3) is { Replacement.Id: 4, Voters: 3 });
+        Assert.True(VoterPlanner.Plan(Survey([1, 2, 3, 4]), 3) is { Replacement: null, Voters: 3 });
         Assert.Null(VoterPlanner.Plan(Survey([1, 2, 3]), 4));
     }
 
@@ -84,7 +84,7 @@ public class SurveyTests
         var survey = Survey([1, 2, 3]);
         var ill = survey with { Quorum = survey.Quorum! with { Voters = [Member(1), Member(2) with { LastCaughtUpAt = Now.AddMinutes(-1) }, Member(3)], Observers = [] } };
 
-        Assert.Contains("2 voters, with 1 caught up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Why, StringComparison.Ordinal);
+        Assert.Contains("2 voters, with 1 caught up", Assert.Throws<CliException>(() => VoterPlanner.Plan(ill, 3)).Reason, StringComparison.Ordinal);
         Assert.Equal("voterBehind", Assert.Single(new Diagnosis(ill).Findings).Code);
     }
 

@@ -25,7 +25,7 @@ public class TransactionTests(LiveCluster live)
         await NothingIsOpenAsync(scene);
         (await scene.RunAsync("txn abort payments --yes")).Fails(ExitCode.Conflict, "is not open");
         (await scene.RunAsync("txn abort billing --yes")).Fails(ExitCode.NotFound);
-        (await scene.RunAsync("txn abort --yes")).Fails(ExitCode.WrongUse, "either");
+        (await scene.RunAsync("txn abort --yes")).Fails(ExitCode.UsageError, "either");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public class TransactionTests(LiveCluster live)
         Assert.StartsWith("Wrote 0 records", (await scene.DoAsync("topic copy orders payments --from end")).Out, StringComparison.Ordinal);
         await scene.DoAsync("txn abort payments --yes");
         var whole = await scene.Shell.UntilAsync(scene.Own("topic copy orders payments"), static outcome => outcome.ExitCode != ExitCode.Conflict);
-        Assert.StartsWith("Wrote 7 records", whole.Expect(ExitCode.Done).Out, StringComparison.Ordinal);
+        Assert.StartsWith("Wrote 7 records", whole.Expect(ExitCode.Success).Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -75,7 +75,7 @@ public class TransactionTests(LiveCluster live)
         Assert.Empty((await alice.DoAsync(scene.Own("txn abort --hanging-in orders --yes -o json"))).Items);
         var aborted = await alice.UntilAsync(scene.Own("txn abort --hanging-in orders --silent-for 1ms --yes -o json"), static outcome => outcome.Items.Length > 0);
 
-        Assert.Equal("Hanging", Assert.Single(aborted.Expect(ExitCode.Done).Items).GetProperty("state").GetString());
+        Assert.Equal("Hanging", Assert.Single(aborted.Expect(ExitCode.Success).Items).GetProperty("state").GetString());
         await NothingIsOpenAsync(scene);
     }
 
@@ -106,5 +106,5 @@ public class TransactionTests(LiveCluster live)
     }
 
     private static Task<Outcome> NothingIsOpenAsync(Scene scene) =>
-        scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome => outcome.Expect(ExitCode.Done).Items.Length == 0);
+        scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome => outcome.Expect(ExitCode.Success).Items.Length == 0);
 }

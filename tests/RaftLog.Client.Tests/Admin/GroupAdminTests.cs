@@ -113,7 +113,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         JoinGroupResponse joined;
         do
         {
-            using var answer = await coordinator.AskAsync<JoinGroupRequest, JoinGroupResponse>(client.Calls, join, TimeSpan.FromMinutes(1), Ct);
+            using var answer = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(client.Calls, join, TimeSpan.FromMinutes(1), Ct);
             joined = answer.Body;
             join.MemberId = joined.MemberId;
         }
@@ -129,7 +129,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
             ProtocolName = "range",
             Assignments = [new SyncGroupRequest.AssignmentRow { MemberId = joined.MemberId, Assignment = WireFormat.EncodePrefixed(0, assignment, 0) }],
         };
-        using var synced = await coordinator.AskAsync<SyncGroupRequest, SyncGroupResponse>(client.Calls, sync, TimeSpan.FromMinutes(1), Ct);
+        using var synced = await coordinator.RequestAsync<SyncGroupRequest, SyncGroupResponse>(client.Calls, sync, TimeSpan.FromMinutes(1), Ct);
         Assert.Equal(ErrorCode.None, synced.Body.ErrorCode);
         return joined.MemberId;
     }

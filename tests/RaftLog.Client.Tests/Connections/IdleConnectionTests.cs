@@ -72,8 +72,8 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     [Fact]
     public async Task Keep_alive_is_set_on_the_socket_unless_it_is_disabled()
     {
-        await using var on = (SocketStream)await Dialler.ConnectAsync(Address, new() { TcpKeepAlive = TimeSpan.FromSeconds(45) }, static () => { }, Ct);
-        await using var off = (SocketStream)await Dialler.ConnectAsync(Address, new() { TcpKeepAlive = Timeout.InfiniteTimeSpan }, static () => { }, Ct);
+        await using var on = (SocketStream)await BrokerConnector.ConnectAsync(Address, new() { TcpKeepAlive = TimeSpan.FromSeconds(45) }, static () => { }, Ct);
+        await using var off = (SocketStream)await BrokerConnector.ConnectAsync(Address, new() { TcpKeepAlive = Timeout.InfiniteTimeSpan }, static () => { }, Ct);
 
         Assert.NotEqual(0, on.Socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
         Assert.Equal(45, on.Socket.GetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime));

@@ -9,40 +9,40 @@ public class ReaderThreadHandoffTests
     [Fact]
     public void A_thread_that_nobody_missed_reads_on()
     {
-        Assert.True(_handoff.TryLeave(1));
+        Assert.True(_handoff.TryBeginInline(1));
         Assert.False(_handoff.Replace(1));
-        Assert.True(_handoff.ComeBack(1));
+        Assert.True(_handoff.EndInline(1));
         Assert.False(_handoff.Replace(2));
     }
 
     [Fact]
     public void Whoever_needs_an_answer_has_one_other_thread_read_it()
     {
-        Assert.True(_handoff.TryLeave(1));
+        Assert.True(_handoff.TryBeginInline(1));
 
         Assert.True(_handoff.Replace(2));
         Assert.False(_handoff.Replace(3));
 
-        Assert.False(_handoff.ComeBack(1));
+        Assert.False(_handoff.EndInline(1));
     }
 
     [Fact]
     public void A_program_that_keeps_the_thread_is_noticed_at_the_second_look()
     {
-        Assert.True(_handoff.TryLeave(1));
-        Assert.Equal((false, true), _handoff.LookAround());
-        Assert.Equal((true, false), _handoff.LookAround());
-        Assert.False(_handoff.ComeBack(1));
+        Assert.True(_handoff.TryBeginInline(1));
+        Assert.Equal((false, true), _handoff.CheckOverdue());
+        Assert.Equal((true, false), _handoff.CheckOverdue());
+        Assert.False(_handoff.EndInline(1));
     }
 
     [Fact]
     public void Nobody_looks_any_more_once_the_thread_does_not_leave()
     {
-        Assert.True(_handoff.TryLeave(1));
-        Assert.True(_handoff.ComeBack(1));
+        Assert.True(_handoff.TryBeginInline(1));
+        Assert.True(_handoff.EndInline(1));
 
-        Assert.Equal((false, true), _handoff.LookAround());
-        Assert.Equal((false, false), _handoff.LookAround());
+        Assert.Equal((false, true), _handoff.CheckOverdue());
+        Assert.Equal((false, false), _handoff.CheckOverdue());
     }
 
     [Fact]
@@ -51,10 +51,10 @@ public class ReaderThreadHandoffTests
         var answers = 0;
         for (var missed = 0; missed < 20; missed++)
         {
-            while (!_handoff.TryLeave(1)) answers++;
+            while (!_handoff.TryBeginInline(1)) answers++;
             Assert.True(_handoff.Replace(2));
         }
 
-        Assert.InRange(answers, 9 * ReaderThreadHandoff.StaysMax, 20 * ReaderThreadHandoff.StaysMax);
+        Assert.InRange(answers, 9 * ReaderThreadHandoff.InlineSkipsMax, 20 * ReaderThreadHandoff.InlineSkipsMax);
     }
 }

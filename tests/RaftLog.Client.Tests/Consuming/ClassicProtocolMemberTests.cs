@@ -25,8 +25,8 @@ public class ClassicProtocolMemberTests
         Synced(member, 0, 1);
 
         Assert.Equal([0, 1], member.Target.Partitions.Select(static p => p.Partition).Order());
-        Assert.Equal(new CommitIdentity("m", 3), member.Stamp);
-        Assert.Null(member.Next(isDue: false));
+        Assert.Equal(new CommitIdentity("m", 3), member.Identity);
+        Assert.Null(member.NextRequest(isDue: false));
         Assert.Equal(3, Say<HeartbeatRequest>(member, isDue: true).GenerationId);
     }
 
@@ -60,8 +60,8 @@ public class ClassicProtocolMemberTests
 
         Assert.Empty(member.Target.Partitions);
         Assert.False(member.Target.IsLost);
-        Assert.Null(member.Next(isDue: false));
-        Assert.IsType<HeartbeatRequest>(member.Next(isDue: true));
+        Assert.Null(member.NextRequest(isDue: false));
+        Assert.IsType<HeartbeatRequest>(member.NextRequest(isDue: true));
         Reach(member);
         Assert.Empty(Owned(Say<JoinGroupRequest>(member)));
     }
@@ -77,7 +77,7 @@ public class ClassicProtocolMemberTests
         Joined(member, generation: 2);
         Say<SyncGroupRequest>(member);
         Synced(member, 0);
-        Assert.Null(member.Next(isDue: false));
+        Assert.Null(member.NextRequest(isDue: false));
         Reach(member);
         Assert.Equal(Partitions(0), Owned(Say<JoinGroupRequest>(member)));
     }
@@ -109,8 +109,8 @@ public class ClassicProtocolMemberTests
         Assert.Null(member.Receive(new HeartbeatResponse { ErrorCode = error }));
 
         Assert.True(member.Target.IsLost);
-        Assert.Null(member.Stamp);
-        Assert.Null(member.Next(isDue: true));
+        Assert.Null(member.Identity);
+        Assert.Null(member.NextRequest(isDue: true));
         Reach(member);
         Assert.Equal(memberId, Say<JoinGroupRequest>(member).MemberId);
     }
@@ -142,11 +142,11 @@ public class ClassicProtocolMemberTests
     /// <summary>The consumer does what the newest target wants.</summary>
     private static void Reach(ClassicProtocolMember member)
     {
-        var target = member.Pursue();
-        member.Hold(target, [.. target.Partitions]);
+        var target = member.BeginReconciliation();
+        member.ReportOwned(target, [.. target.Partitions]);
     }
 
-    private static T Say<T>(ClassicProtocolMember member, bool isDue = false) => Assert.IsType<T>(member.Next(isDue));
+    private static T Say<T>(ClassicProtocolMember member, bool isDue = false) => Assert.IsType<T>(member.NextRequest(isDue));
 
     private static TopicPartition[] Partitions(params int[] partitions) => [.. partitions.Select(static p => new TopicPartition("t", p))];
 

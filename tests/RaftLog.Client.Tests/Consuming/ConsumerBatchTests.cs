@@ -157,7 +157,7 @@ public abstract class ConsumerBatchTests(BrokerUnderTest broker)
 
         async ValueTask HandleAsync(IReadOnlyList<ConsumedRecord<string, int>> batch, CancellationToken ct)
         {
-            using var revoked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. batch.Select(r => first.EndingOf(r))]);
+            using var revoked = CancellationTokenSource.CreateLinkedTokenSource([ct, .. batch.Select(r => first.EndTokenOf(r))]);
             batches.Enqueue(batch);
             await new TaskCompletionSource().Task.WaitAsync(revoked.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);

@@ -68,7 +68,7 @@ public class ConsumerLaneTests(RaftLogBroker broker) : IClassFixture<RaftLogBrok
         // The newcomer subscribes only to the slow record's topic, so that is the partition to hand over.
         await using var newcomer = client.CreateConsumer(Options(shared));
         var next = newcomer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
-        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(shared, 0)].FetchState.IsOver);
+        await Waiting.UntilAsync(() => consumer.Flow.Owned[new(shared, 0)].FetchState.IsEnded);
         await using var producer = client.CreateProducer<string, int>();
         await producer.SendAsync(shared, "k", 1, ct: Ct);
         await producer.SendAsync(own, "k", 1, ct: Ct);

@@ -21,7 +21,7 @@ public class ConsumerProtocolMemberTests
         Assert.Equal(["t"], join.SubscribedTopicNames!);
         Assert.Equal(60_000, join.RebalanceTimeoutMs);
         Assert.Empty(join.TopicPartitions!);
-        Assert.Null(_member.Stamp);
+        Assert.Null(_member.Identity);
     }
 
     [Fact]
@@ -33,7 +33,7 @@ public class ConsumerProtocolMemberTests
         Assert.Equal([0, 1], Partitions(Say()));
         Answer(epoch: 1);
 
-        Assert.Null(_member.Next(isDue: false));
+        Assert.Null(_member.NextRequest(isDue: false));
         var beat = Say(isDue: true);
         Assert.Equal((1, null, null, -1), (beat.MemberEpoch, beat.TopicPartitions, beat.SubscribedTopicNames, beat.RebalanceTimeoutMs));
     }
@@ -49,7 +49,7 @@ public class ConsumerProtocolMemberTests
 
         Answer(epoch: 1, 0);
 
-        Assert.Null(_member.Next(isDue: false));
+        Assert.Null(_member.NextRequest(isDue: false));
         Assert.Null(Say(isDue: true).TopicPartitions);
         Answer(epoch: 1);
         Reach();
@@ -60,17 +60,17 @@ public class ConsumerProtocolMemberTests
     public void A_partition_that_the_consumer_is_about_to_take_is_not_free_although_the_group_wants_it_back()
     {
         Join(0, 1);
-        var pursued = _member.Pursue();
+        var pursued = _member.BeginReconciliation();
         Say();
         Answer(epoch: 1);
         Say(isDue: true);
         Answer(epoch: 1, 0);
 
-        _member.Miss();
+        _member.OnRequestFailed();
         Assert.Equal([0, 1], Partitions(Say()));
         Answer(epoch: 1, 0);
 
-        _member.Hold(pursued, [.. pursued.Partitions]);
+        _member.ReportOwned(pursued, [.. pursued.Partitions]);
         Reach();
         Assert.Equal([0], Partitions(Say()));
     }
@@ -82,7 +82,7 @@ public class ConsumerProtocolMemberTests
         Reach();
         Say();
 
-        _member.Miss();
+        _member.OnRequestFailed();
 
         var again = Say();
         Assert.Equal([0], Partitions(again));
@@ -103,8 +103,8 @@ public class ConsumerProtocolMemberTests
         Assert.Null(_member.Receive(new ConsumerGroupHeartbeatResponse { ErrorCode = error }));
 
         Assert.True(_member.Target.IsLost);
-        Assert.Null(_member.Stamp);
-        Assert.Null(_member.Next(isDue: true));
+        Assert.Null(_member.Identity);
+        Assert.Null(_member.NextRequest(isDue: true));
         Reach();
         var join = Say();
         Assert.Equal(0, join.MemberEpoch);
@@ -115,13 +115,13 @@ public class ConsumerProtocolMemberTests
     public void What_a_consumer_says_of_an_earlier_target_does_not_count_after_a_loss()
     {
         Join(0);
-        var pursued = _member.Pursue();
+        var pursued = _member.BeginReconciliation();
         Say();
         _member.Receive(new ConsumerGroupHeartbeatResponse { ErrorCode = ErrorCode.UnknownMemberId });
 
-        _member.Hold(pursued, [.. pursued.Partitions]);
+        _member.ReportOwned(pursued, [.. pursued.Partitions]);
 
-        Assert.Null(_member.Next(isDue: true));
+        Assert.Null(_member.NextRequest(isDue: true));
         Reach();
         Assert.Empty(Say().TopicPartitions!);
     }
@@ -154,15 +154,15 @@ public class ConsumerProtocolMemberTests
     public void Members_leave_and_static_ones_for_a_while(string? instanceId, int epoch)
     {
         var member = NewMember(instanceId);
-        member.Next(isDue: true);
+        member.NextRequest(isDue: true);
         member.Receive(new ConsumerGroupHeartbeatResponse { MemberEpoch = 1 });
 
-        member.Leave(isForGood: true);
+        member.Leave(isPermanent: true);
 
-        Assert.Equal(epoch, ((ConsumerGroupHeartbeatRequest)member.Next(isDue: false)!).MemberEpoch);
+        Assert.Equal(epoch, ((ConsumerGroupHeartbeatRequest)member.NextRequest(isDue: false)!).MemberEpoch);
         Assert.Null(member.Receive(new ConsumerGroupHeartbeatResponse { MemberEpoch = epoch }));
         Assert.True(member.HasLeft);
-        Assert.Null(member.Next(isDue: true));
+        Assert.Null(member.NextRequest(isDue: true));
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public class ConsumerProtocolMemberTests
         Join(0);
         Say();
 
-        _member.Leave(isForGood: true);
+        _member.Leave(isPermanent: true);
         Answer(epoch: 1);
 
         Assert.False(_member.HasLeft);
@@ -186,12 +186,12 @@ public class ConsumerProtocolMemberTests
         Say();
         Answer(epoch: 1);
 
-        _member.Leave(isForGood: false);
+        _member.Leave(isPermanent: false);
 
         Assert.Equal(-1, Say().MemberEpoch);
         Answer(epoch: -1);
         Assert.True(_member.Target.IsLost);
-        Assert.Null(_member.Next(isDue: true));
+        Assert.Null(_member.NextRequest(isDue: true));
         Reach();
         Assert.Equal(0, Say().MemberEpoch);
     }
@@ -229,11 +229,11 @@ public class ConsumerProtocolMemberTests
     /// <summary>The consumer does what the newest target wants.</summary>
     private void Reach()
     {
-        var target = _member.Pursue();
-        _member.Hold(target, [.. target.Partitions]);
+        var target = _member.BeginReconciliation();
+        _member.ReportOwned(target, [.. target.Partitions]);
     }
 
-    private ConsumerGroupHeartbeatRequest Say(bool isDue = false) => Assert.IsType<ConsumerGroupHeartbeatRequest>(_member.Next(isDue));
+    private ConsumerGroupHeartbeatRequest Say(bool isDue = false) => Assert.IsType<ConsumerGroupHeartbeatRequest>(_member.NextRequest(isDue));
 
     private void Answer(int epoch, params int[] partitions) =>
         Assert.Null(_member.Receive(partitions.Length == 0 ? new ConsumerGroupHeartbeatResponse { MemberEpoch = epoch } : Assignment(epoch, TopicId, partitions)));

@@ -20,21 +20,21 @@ public class WorkLanesTests
         using var begun = new SemaphoreSlim(0);
         using var release = new SemaphoreSlim(0);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var lanes = new WorkLanes<string, int>(HandleAsync, new() { Ordering = Ordering.PerPartition }, pollTimer, stop, stop.Token) { OnRoom = static () => { } };
+        var lanes = new HandlerWorkers<string, int>(HandleAsync, new() { Ordering = Ordering.PerPartition }, pollTimer, stop, stop.Token) { OnCapacity = static () => { } };
         var fetchState = new OwnedPartition(new GroupPartition(Guid.Empty, "t", 0), Guid.Empty, 0, 0).FetchState;
         for (var i = 0; i < records; i++) Assert.True(lanes.TryAdd(default, fetchState, order: 0, batchBytes: 0));
         await begun.WaitAsync(Ct);
 
         // The feeder serves other partitions.
         clock.Advance(Minute);
-        pollTimer.Beat();
-        Assert.Equal(Minute * minutes, pollTimer.Look());
+        pollTimer.RecordProgress();
+        Assert.Equal(Minute * minutes, pollTimer.MeasureIdleTime());
 
         // The feeder waits for room, and the handler ends.
         clock.Advance(Minute);
         release.Release();
         await begun.WaitAsync(Ct);
-        Assert.Equal(TimeSpan.Zero, pollTimer.Look());
+        Assert.Equal(TimeSpan.Zero, pollTimer.MeasureIdleTime());
         await lanes.EndAsync();
 
         async ValueTask HandleAsync(ConsumedRecord<string, int> record, CancellationToken ct)

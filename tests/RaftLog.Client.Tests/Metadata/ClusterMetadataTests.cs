@@ -21,7 +21,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         var before = second.Requests[ApiKey.Metadata];
         broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
 
-        await client.Metadata.RenewAsync();
+        await client.Metadata.RefreshAsync();
 
         Assert.True(client.Metadata.TryGetTopic(topic, out _));
         Assert.Equal(before + 1, second.Requests[ApiKey.Metadata]);
@@ -37,13 +37,13 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await other.Admin.DeleteTopicAsync(topic, Ct);
 
-        await client.Metadata.RenewAsync();
+        await client.Metadata.RefreshAsync();
         Assert.True(client.Metadata.TryGetTopic(topic, out _));
         clock.Ahead = TimeSpan.FromMinutes(1);
         Assert.False(client.Metadata.TryGetTopic(topic, out _));
 
         await other.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
-        await client.Metadata.RenewAsync();
+        await client.Metadata.RefreshAsync();
         Assert.True(client.Metadata.TryGetTopic(topic, out var found));
         Assert.Equal(2, found.Partitions.Length);
     }
@@ -56,7 +56,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         await client.ConnectAsync(Ct);
         broker.Door.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
         broker.Door.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
-        var slow = client.Calls.AskAnyAsync<ListGroupsRequest, ListGroupsResponse>(client.Metadata.View, new(), TimeSpan.FromSeconds(30), Ct);
+        var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(client.Metadata.View, new(), TimeSpan.FromSeconds(30), Ct);
         await Waiting.UntilAsync(() => broker.Door.Requests.ContainsKey(ApiKey.ListGroups));
 
         var first = await AskForThreeSecondsAsync();
@@ -71,7 +71,7 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         async Task<Task<MetadataResponse>> AskForThreeSecondsAsync()
         {
             var before = broker.Door.Requests[ApiKey.Metadata];
-            var asking = client.Metadata.AskAsync([], mayCreate: false, Ct);
+            var asking = client.Metadata.RequestAsync([], mayCreate: false, Ct);
             await Waiting.UntilAsync(() => broker.Door.Requests[ApiKey.Metadata] > before);
             clock.Advance(TimeSpan.FromSeconds(3));
             return asking;

@@ -24,7 +24,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         if (wasCached)
         {
             await admin.CreateFilledAsync(1, [], topic);
-            await Waiting.UntilAsync(async () => (await client.Metadata.AskForAsync(topic, mayCreate: false, Ct)).Topic is not null);
+            await Waiting.UntilAsync(async () => (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is not null);
             await admin.Admin.DeleteTopicAsync(topic, Ct);
         }
 
@@ -59,7 +59,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         Assert.True(await records.MoveNextAsync());
 
         await admin.Admin.DeleteTopicAsync(topic, Ct);
-        await Waiting.UntilAsync(async () => (await client.Metadata.AskForAsync(topic, mayCreate: false, Ct)).Topic is null);
+        await Waiting.UntilAsync(async () => (await client.Metadata.RequestTopicAsync(topic, mayCreate: false, Ct)).Topic is null);
         var next = records.MoveNextAsync().AsTask();
         await clock.AdvanceUntilAsync(Step, () => next.IsCompleted);
 

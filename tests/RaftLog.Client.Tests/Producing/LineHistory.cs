@@ -32,7 +32,7 @@ internal sealed class LineHistory
     {
         _random = new Random(seed);
         _builders = new BuilderPool(_settings);
-        var times = new ProducerTimeouts(Linger: 5, delivery, Pause: 3, PauseMax: 20);
+        var times = new ProducerTimeouts(Linger: 5, delivery, RetryBackoff: 3, RetryBackoffMax: 20);
         _line = new PartitionBatchQueue(new TopicPartition("t", 0), times, BatchBytes, TimeProvider.System, _budget);
     }
 
@@ -89,7 +89,7 @@ internal sealed class LineHistory
         while (_line.TryTake(producerId: 7, _now) is { } batch)
         {
             if (!batch.IsSealed) batch.Seal(_pool);
-            batch.Stamp();
+            batch.WriteSequence();
             _connection.Enqueue((batch, batch.Memory.ToArray()));
         }
     }
@@ -146,12 +146,12 @@ internal sealed class LineHistory
         var verdict = ProduceErrorClassifier.Of(code);
         if (verdict == BatchAttemptOutcome.Written)
         {
-            _line.Written(batch, offset, _now);
+            _line.OnWritten(batch, offset, _now);
         }
-        else if (_line.NotWritten(batch, verdict, new Problem(code), _now))
+        else if (_line.OnNotWritten(batch, verdict, new Problem(code), _now))
         {
-            var problem = batch.IsPartInDoubt && verdict == BatchAttemptOutcome.OutOfOrder ? PartitionBatchQueue.InDoubt : new Problem(code);
-            if (batch.Count > 1 && ProduceErrorClassifier.IsAboutRecords(code)) _line.Replace(batch, batch.Halve(RecordBatchOptions.Plain, _pool), _now);
+            var problem = batch.IsSplitWithUnknownOutcome && verdict == BatchAttemptOutcome.OutOfOrder ? PartitionBatchQueue.UnknownOutcome : new Problem(code);
+            if (batch.Count > 1 && ProduceErrorClassifier.IsRecordError(code)) _line.Replace(batch, batch.Split(RecordBatchOptions.Plain, _pool), _now);
             else _line.Fail(batch, new RaftLogException("Sending", problem, TimeSpan.Zero), _now);
         }
     }

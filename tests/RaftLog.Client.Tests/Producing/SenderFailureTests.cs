@@ -25,10 +25,10 @@ public class SenderFailureTests
         var inFlight = queue.TryTake(producerId: 1, now: 0);
         Assert.NotNull(inFlight);
 
-        queue.Break(new RaftLogException(ErrorCode.UnknownServerError));
+        queue.FailFatally(new RaftLogException(ErrorCode.UnknownServerError));
         Assert.Equal(0, budget.HeldBytes);
 
-        queue.Written(inFlight, baseOffset: 0, now: 0);
+        queue.OnWritten(inFlight, baseOffset: 0, now: 0);
         Assert.Equal(0, budget.HeldBytes);
     }
 }

@@ -34,7 +34,7 @@ public class FetchSessionTests
         Exchange([At(0, 9), At(1)], Reporting(partition: 0, end: 9));
 
         var rows = new List<FetchRow>();
-        _session.Take(_session.NewRequest([At(1), At(0, 9)], Limits), Reporting(partition: 8, end: 3), rows);
+        _session.HandleResponse(_session.NewRequest([At(1), At(0, 9)], Limits), Reporting(partition: 8, end: 3), rows);
 
         Assert.Equal([(0, 1, -1L), (1, 0, 9L)], rows.Select(static r => (r.Index, r.Data.PartitionIndex, r.Data.HighWatermark)).Order());
     }
@@ -135,7 +135,7 @@ public class FetchSessionTests
     private FetchRequest Exchange(FetchPosition[] positions, FetchResponse response)
     {
         var request = _session.NewRequest(positions, Limits);
-        _session.Take(request, response, []);
+        _session.HandleResponse(request, response, []);
         return request;
     }
 }

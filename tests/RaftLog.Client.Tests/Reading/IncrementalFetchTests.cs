@@ -127,14 +127,14 @@ public abstract class IncrementalFetchTests : IDisposable
         {
             var limits = new FetchLimits(ShortWait, 1000, 1000, Isolation.ReadUncommitted);
             var fetch = sessions.Start(leader, [offset], o => new FetchPosition(new TopicPartition(topic, 0), topicId, o), limits, Ct);
-            using var answer = await fetch.Answer;
+            using var answer = await fetch.Response;
             return (answer.Body.SessionId, !Assert.Single(fetch.Rows).Data.Records.Bytes.IsEmpty);
         }
 
         async Task<ErrorCode> AskAsync(int id, int epoch)
         {
             var request = new FetchRequest { SessionId = id, SessionEpoch = epoch };
-            using var answer = await admin.Calls.AskAsync<FetchRequest, FetchResponse>(leader, request, admin.Options.RequestTimeout, Ct);
+            using var answer = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(leader, request, admin.Options.RequestTimeout, Ct);
             return answer.Body.ErrorCode;
         }
     }

@@ -11,8 +11,8 @@ public sealed class OutageTests
     {
         var failure = Assert.ThrowsAny<IOException>(static () => Google.Protobuf.WellKnownTypes.Timestamp.Parser.ParseFrom([0x0f, 0xff]));
 
-        Assert.False(Outage.IsBehind(failure));
-        Assert.True(Outage.IsBehind(new IOException()));
+        Assert.False(TransientFailure.IsCauseOf(failure));
+        Assert.True(TransientFailure.IsCauseOf(new IOException()));
     }
 
     [Theory]
@@ -20,5 +20,5 @@ public sealed class OutageTests
     [InlineData(HttpStatusCode.ServiceUnavailable, true)]
     [InlineData(null, true)]
     public void An_unknown_schema_is_a_poison_record(HttpStatusCode? status, bool isOutage) =>
-        Assert.Equal(isOutage, Outage.IsBehind(new HttpRequestException("registry", inner: null, status)));
+        Assert.Equal(isOutage, TransientFailure.IsCauseOf(new HttpRequestException("registry", inner: null, status)));
 }

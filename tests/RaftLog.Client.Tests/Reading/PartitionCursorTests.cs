@@ -67,7 +67,7 @@ public class PartitionCursorTests
             AbortedTransactions = [.. aborted.Select(static a => new FetchResponse.AbortedTransaction { ProducerId = a.Producer, FirstOffset = a.First })],
         };
         var (cursor, batches) = (new PartitionCursor(0, from, long.MaxValue), new List<FetchedBatch>());
-        Assert.Null(cursor.Take(answer, batches, new BrokerAddress("leader", 1)));
+        Assert.Null(cursor.ReadBatches(answer, batches, new BrokerAddress("leader", 1)));
         return $"{string.Join(' ', batches.SelectMany(static b => Decoder().Decode(b, out _)).Select(static r => r.Offset))}, next {cursor.Next}";
     }
 

@@ -112,7 +112,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
             return new(new TaskCompletionSource<X509Certificate2Collection>().Task);
         };
 
-        var opening = Dialler.ConnectAsync(new BrokerAddress("localhost", _door.Port), options, static () => { }, Ct);
+        var opening = BrokerConnector.ConnectAsync(new BrokerAddress("localhost", _door.Port), options, static () => { }, Ct);
         await called.Task.WaitAsync(Ct);
         clock.Advance(options.ConnectTimeout);
 

@@ -118,10 +118,10 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         var connecting = client.ConnectAsync(Ct);
         await Waiting.UntilAsync(() => !_issuer.Requests.IsEmpty);
         var tokens = client.Services.Tokens!;
-        var probing = client.Metadata.AskAsync([], mayCreate: false, Ct);
+        var probing = client.Metadata.RequestAsync([], mayCreate: false, Ct);
         var token = tokens.GetAsync(Ct).AsTask();
 
-        _clock.Advance(client.Calls.LookTimeout);
+        _clock.Advance(client.Calls.ProbeTimeout);
         var early = await Assert.ThrowsAsync<CallFailedException>(() => probing);
         _clock.Advance(client.Options.ConnectTimeout);
 

@@ -19,8 +19,8 @@ public class ScramConversationTests
         Assert.Equal("n,,n=user,r=rOprNGfwEbeRWgbNEkqO", Encoding.UTF8.GetString(await conversation.BeginAsync(Ct)));
         Assert.Equal(
             "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=",
-            Encoding.UTF8.GetString(conversation.Answer(Encoding.UTF8.GetBytes(ServerFirst))!));
-        Assert.Null(conversation.Answer("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="u8));
+            Encoding.UTF8.GetString(conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst))!));
+        Assert.Null(conversation.EvaluateChallenge("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="u8));
     }
 
     [Theory]
@@ -31,9 +31,9 @@ public class ScramConversationTests
     public void A_server_that_cannot_prove_the_password_is_not_believed(string final)
     {
         var conversation = Begin("user");
-        conversation.Answer(Encoding.UTF8.GetBytes(ServerFirst));
+        conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst));
 
-        var refusal = Assert.Throws<SaslException>(() => conversation.Answer(Encoding.UTF8.GetBytes(final)));
+        var refusal = Assert.Throws<SaslException>(() => conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(final)));
 
         Assert.Contains("impostor", refusal.Message, StringComparison.Ordinal);
     }
@@ -46,7 +46,7 @@ public class ScramConversationTests
     [InlineData("r=rOprNGfwEbeRWgbNEkqOx,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=1")]
     [InlineData("r=rOprNGfwEbeRWgbNEkqOx,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=2000000000")]
     public void A_challenge_that_is_none_or_too_cheap_or_too_dear_gets_no_proof(string serverFirst) =>
-        Assert.Throws<SaslException>(() => Begin("user").Answer(Encoding.UTF8.GetBytes(serverFirst)));
+        Assert.Throws<SaslException>(() => Begin("user").EvaluateChallenge(Encoding.UTF8.GetBytes(serverFirst)));
 
     [Fact]
     public async Task Commas_in_a_name_are_escaped() =>

@@ -35,7 +35,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
             await using (var aborted = await producer.BeginTransactionAsync(Ct))
             {
                 for (var i = 0; i < 200; i++) await aborted.EnqueueAsync(Name, $"{i}", "x", ct: Ct);
-                if (value != "b") _ = aborted.Work.Records.SettleAsync(Ct);
+                if (value != "b") _ = aborted.Work.Records.WaitForResultsAsync(Ct);
             }
 
             await CommitAsync(producer, value, value);

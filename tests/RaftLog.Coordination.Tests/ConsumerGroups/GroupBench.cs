@@ -87,7 +87,7 @@ internal sealed class GroupBench : IGroupObserver
     public void MemberJoined(in MemberIdentity member, int members) => Told.Add($"{member.ClientId}{member.ClientHost} joined: {members}");
 
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members) =>
-        Told.Add($"{member.ClientId}{member.ClientHost} left, {departure.Reason} after {departure.WaitedMs}{departure.Words}: {members}");
+        Told.Add($"{member.ClientId}{member.ClientHost} left, {departure.Reason} after {departure.WaitedMs}{departure.ClientReason}: {members}");
 
     public void OffsetsCommitted(string groupId, int partitions)
     {
@@ -263,7 +263,7 @@ internal sealed class GroupBench : IGroupObserver
             else Machine.Replay(record);
         }
 
-        foreach (var answer in decision.Answers.ToArray()) ((Asked)answer.Ticket).Answer(answer.Response);
+        foreach (var answer in decision.Responses.ToArray()) ((Asked)answer.Handle).Answer(answer.Response);
     }
 
     /// <summary>Takes over a record another broker wrote.</summary>
@@ -290,7 +290,7 @@ internal sealed class GroupBench : IGroupObserver
     internal void Failover()
     {
         var before = StoredBytes(Machine);
-        Machine.TakeWaiting();
+        Machine.DrainPendingRequests();
         var topics = Topics;
 
         // The log's length picks one of the ways, so that random lives meet them all.

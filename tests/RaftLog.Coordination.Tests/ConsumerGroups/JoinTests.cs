@@ -37,7 +37,7 @@ public sealed class JoinTests
 
         var decision = bench.Machine.DecideJoin(new GroupCaller(new Asked(), 9, "client", "/10.0.0.7"), GroupBench.JoinRequest(memberId), bench.Now);
 
-        Assert.Equal(1, Assert.IsType<JoinGroupResponse>(Assert.Single(decision.Answers).Response).GenerationId);
+        Assert.Equal(1, Assert.IsType<JoinGroupResponse>(Assert.Single(decision.Responses).Response).GenerationId);
     }
 
     [Fact]

@@ -131,14 +131,14 @@ internal sealed class Controller
             $"broker {b with { Endpoints = [] }} {string.Join(' ', b.Endpoints)}"));
         lines.AddRange(image.Users.Values.SelectMany(static u => u.Credentials, static (u, c) =>
             $"user {u.Name} {c.Mechanism} {c.Credential.Iterations} {string.Join(',', c.Credential.Salt)} {string.Join(',', c.Credential.StoredKey)} {string.Join(',', c.Credential.ServerKey)}"));
-        lines.AddRange(image.AccessRules.Select(static rule => rule.ToString()));
+        lines.AddRange(image.Acls.Select(static rule => rule.ToString()));
         lines.AddRange(image.Quotas.Select(static q => $"quotas of {q.Key} {string.Join(' ', q.Value)}"));
         lines.AddRange(image.BrokerConfigs.Select(static c => $"configs of {c.Key} {string.Join(' ', c.Value)}"));
         lines.AddRange(image.TopicsByName.Values.Select(static t =>
             $"topic {t.Name} {t.Id} {t.IsInternal} {string.Join(' ', t.Partitions.Select(static p => $"{p.Index}:{Describe(p)}"))} {string.Join(' ', t.Configs)}"));
         lines.AddRange(image.TopicsById.Select(static t => $"id {t.Key} {t.Value.Name}").Order(StringComparer.Ordinal));
         lines.AddRange(image.DeletedTopics.Values.Select(static t => $"deleted {t.Id} {t.Name} {string.Join(',', t.AwaitedBrokers)}").Order(StringComparer.Ordinal));
-        lines.AddRange(image.NamesByUnifiedName.Select(static n => $"unified {n.Key} {string.Join(' ', n.Value)}").Order(StringComparer.Ordinal));
+        lines.AddRange(image.NamesByNormalizedName.Select(static n => $"unified {n.Key} {string.Join(' ', n.Value)}").Order(StringComparer.Ordinal));
         return string.Join('\n', lines);
     }
 

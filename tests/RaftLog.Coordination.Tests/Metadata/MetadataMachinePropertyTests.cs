@@ -141,11 +141,11 @@ public class MetadataMachinePropertyTests
             case 17:
                 var (pattern, permission) = ((AclPattern)(3 + (step[3] % 2)), (AclPermission)(2 + (step[5] % 2)));
                 var rule = new StandardAcl($"User:{other}", AclResource.Topic, pattern, name, "*", AclOperation.Read, permission);
-                controller.Run(machine.DecideCreateRules([rule, rule with { Principal = StandardAcl.Everybody }, rule]));
+                controller.Run(machine.DecideCreateAcls([rule, rule with { Principal = StandardAcl.WildcardPrincipal }, rule]));
                 break;
             case 18:
                 var filter = new StandardAclFilter(AclResource.Any, AclPattern.Any, name, null, null, AclOperation.Any, AclPermission.Any);
-                controller.Run(machine.DecideDeleteRules([filter, filter with { Name = other }]));
+                controller.Run(machine.DecideDeleteAcls([filter, filter with { Name = other }]));
                 break;
             case 19:
                 var entity = new QuotaEntity(step[3] % 2 == 0 ? new(name) : null, step[3] % 3 == 0 ? QuotaName.Default : null, null);
@@ -170,7 +170,7 @@ public class MetadataMachinePropertyTests
             Term = new Term(Math.Max(0, partition.LeaderEpoch.Value)),
             LastIndex = new LogIndex(step[2] % 3),
             End = new Offset(step[2] % 3),
-            IsDamaged = step[4] % 5 == 0,
+            IsCorrupt = step[4] % 5 == 0,
             Voters = partition.State.Voters,
         };
 
@@ -181,7 +181,7 @@ public class MetadataMachinePropertyTests
         {
             foreach (var partition in topic.Partitions)
             {
-                var voters = partition.IsMoving && step[4] % 2 == 0 ? partition.Target : partition.State.Voters;
+                var voters = partition.HasTarget && step[4] % 2 == 0 ? partition.Target : partition.State.Voters;
                 var epoch = new Term(Math.Max(1, partition.LeaderEpoch.Value + (step[5] % 3) - 1));
                 var isTaken = epoch == partition.LeaderEpoch && partition.Leader.Value != 1 + (step[3] % 4);
                 if (isTaken) continue;
@@ -207,7 +207,7 @@ public class MetadataMachinePropertyTests
             Assert.All(topic.Partitions.SelectMany(static p => new[] { p.Assignment, p.Target }), static replicas =>
                 Assert.DoesNotContain(replicas.Take(Math.Max(1, replicas.Length - 1)), static r => r.IsWitness));
             Assert.All(topic.Partitions, static p => Assert.Equal(p.Replicas.Length, p.Replicas.Distinct().Count()));
-            Assert.All(topic.Partitions, static p => Assert.True(!p.State.IsReported || !p.IsMoving || !p.Consists(p.Target)));
+            Assert.All(topic.Partitions, static p => Assert.True(!p.State.IsReported || !p.HasTarget || !p.HasExactVoters(p.Target)));
             Assert.All(topic.Partitions, static p => Assert.Equal(p.State.IsReported, p.LeaderEpoch > Term.Zero));
             Assert.All(topic.Configs, static c => Assert.Null(TopicConfigs.Registry.Find(c.Key)!.Check(c.Value)));
         }

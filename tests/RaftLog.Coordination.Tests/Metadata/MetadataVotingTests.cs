@@ -22,9 +22,9 @@ public class MetadataVotingTests
 
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(3), fenced: false));
         Assert.Equal([2, 3], Seats(controller, 1, 2, 3));
-        controller.Run(controller.Machine.DecideSeatSeeds([1, 2, 3]));
+        controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
         Assert.Equal([1, 2, 3], controller.Image.MetadataVoters);
-        Assert.Empty(controller.Machine.DecideSeatSeeds([1, 2, 3]).Records);
+        Assert.Empty(controller.Machine.DecideAutoJoinVoters([1, 2, 3]).Records);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public class MetadataVotingTests
     public void A_seed_whose_vote_an_operator_took_gets_it_back_from_an_operator_only()
     {
         var controller = GrownFromOne(brokers: 3);
-        controller.Run(controller.Machine.DecideSeatSeeds([1, 2, 3]));
+        controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
 
         controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2]));
         Assert.Empty(Seats(controller, 1, 2, 3));
@@ -54,7 +54,7 @@ public class MetadataVotingTests
     public void Who_is_unregistered_and_comes_back_is_a_new_seed()
     {
         var controller = GrownFromOne(brokers: 3);
-        controller.Run(controller.Machine.DecideSeatSeeds([1, 2, 3]));
+        controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
         controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2]));
         controller.Run(controller.Machine.DecideUnregisterBroker(new NodeId(3)));
         controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(3, uuid: 9)));
@@ -79,15 +79,15 @@ public class MetadataVotingTests
         CreateOffsets(controller, seeds: 1);
         Register(controller, 2, 3, 4);
 
-        controller.Run(controller.Machine.DecideSeatSeeds([1, 2, 3]));
+        controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
 
         Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.Equal(3, p.Target.Length));
         Assert.Equal(4, controller.Topic(Offsets).Partitions.Select(static p => p.Target[0]).Distinct().Count());
-        Assert.False(controller.Partition("orders").IsMoving);
+        Assert.False(controller.Partition("orders").HasTarget);
         Arrive(controller);
         controller.Run(controller.Machine.DecideSetMetadataVoters([1, 2, 3, 4]));
         controller.Run(controller.Machine.DecideSetMetadataVoters([4]));
-        Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.False(p.IsMoving));
+        Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.False(p.HasTarget));
     }
 
     [Fact]
@@ -97,16 +97,16 @@ public class MetadataVotingTests
         CreateOffsets(controller, seeds: 1);
         controller.Reassign(Offsets, 0, [2, 3]);
         controller.Report(2, Offsets, 0, epoch: 5, voters: [2, 3]);
-        Assert.False(controller.Partition(Offsets).IsMoving);
+        Assert.False(controller.Partition(Offsets).HasTarget);
 
-        controller.Run(controller.Machine.DecideSeatSeeds([1, 2, 3]));
+        controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));
 
-        Assert.False(controller.Partition(Offsets).IsMoving);
-        Assert.True(controller.Partition(Offsets, 1).IsMoving);
+        Assert.False(controller.Partition(Offsets).HasTarget);
+        Assert.True(controller.Partition(Offsets, 1).HasTarget);
         Arrive(controller);
         controller.Reassign(Offsets, 1, [3]);
         controller.Report(3, Offsets, 1, epoch: 9, voters: [3]);
-        Assert.Empty(controller.Machine.DecideSeatSeeds([1, 2, 3]).Records);
+        Assert.Empty(controller.Machine.DecideAutoJoinVoters([1, 2, 3]).Records);
         Assert.Equal(3, Assert.Single(controller.Partition(Offsets, 1).Assignment).Node.Value);
     }
 
@@ -117,7 +117,7 @@ public class MetadataVotingTests
         return controller;
     }
 
-    private static ImmutableSortedSet<int> Seats(Controller controller, params int[] seeds) => MetadataMachine.FindSeats(controller.Image, [.. seeds]);
+    private static ImmutableSortedSet<int> Seats(Controller controller, params int[] seeds) => MetadataMachine.FindAutoJoinVoters(controller.Image, [.. seeds]);
 
     private static void Register(Controller controller, params int[] brokers)
     {
@@ -130,12 +130,12 @@ public class MetadataVotingTests
     /// <summary>Every move of the topic ends.</summary>
     private static void Arrive(Controller controller)
     {
-        foreach (var partition in controller.Topic(Offsets).Partitions.Where(static p => p.IsMoving))
+        foreach (var partition in controller.Topic(Offsets).Partitions.Where(static p => p.HasTarget))
         {
             int[] voters = [.. partition.Target.Select(static r => r.Node.Value)];
             controller.Report(voters[0], Offsets, partition.Index, epoch: 7, voters);
         }
 
-        Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.False(p.IsMoving));
+        Assert.All(controller.Topic(Offsets).Partitions, static p => Assert.False(p.HasTarget));
     }
 }

@@ -127,7 +127,7 @@ public class PartitionStateTests
         Assert.DoesNotContain(stranger, partition.State.Voters);
         Assert.Equal(partition.Assignment.Select(static r => r.Node), partition.Target.Select(static r => r.Node));
         Assert.Empty(partition.Adding);
-        Assert.False(controller.Partition("alone").IsMoving);
+        Assert.False(controller.Partition("alone").HasTarget);
     }
 
     private static Controller WithTopic()

@@ -18,11 +18,11 @@ public class ReassignmentTests
 
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], learners: [4], index: 2);
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3, 4], index: 3);
-        Assert.True(controller.Partition("t").IsMoving);
+        Assert.True(controller.Partition("t").HasTarget);
 
         controller.Report(1, "t", 0, epoch: 1, [2, 3, 4], index: 4);
         var moved = controller.Partition("t");
-        Assert.False(moved.IsMoving);
+        Assert.False(moved.HasTarget);
         Assert.Equal([4, 2, 3], moved.Replicas.Select(static n => n.Value));
         Assert.Equal(4, moved.PreferredLeader.Value);
         Assert.True(moved.IsPlacedOn(controller.Identity(4)));
@@ -39,7 +39,7 @@ public class ReassignmentTests
 
         controller.Run(controller.Machine.DecideReportPartitions(new NodeId(2), [row]));
 
-        Assert.True(controller.Partition("t").IsMoving);
+        Assert.True(controller.Partition("t").HasTarget);
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public class ReassignmentTests
 
         controller.Reassign("t", 0, [3, 1, 2]);
 
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
         Assert.Equal(3, controller.Partition("t").PreferredLeader.Value);
         Assert.Empty(controller.Machine.DecideReassign([new("t", 0, [3, 1, 2])], false).Records);
     }
@@ -74,7 +74,7 @@ public class ReassignmentTests
 
         Assert.Equal(ErrorCode.None, controller.Reassign("t", 0, null).Error);
 
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
         Assert.Equal([1, 2, 3], controller.Partition("t").Replicas.Select(static n => n.Value));
     }
 
@@ -94,7 +94,7 @@ public class ReassignmentTests
         Assert.Equal([1, 2, 3], controller.Partition("t").Target.Select(static r => r.Node.Value));
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], index: 9);
         controller.Run(MetadataMachine.DecideReconcileWitnesses(controller.Image));
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
     }
 
     [Fact]
@@ -111,7 +111,7 @@ public class ReassignmentTests
         Assert.Equal(" out 4", $"{string.Join(",", back.Adding)} out {string.Join(",", back.Removing)}");
         Assert.Equal(ErrorCode.NoReassignmentInProgress, controller.Reassign("t", 0, null).Error);
         controller.Report(1, "t", 0, epoch: 1, [1, 2, 3], index: 3);
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
         Assert.Equal([1, 2, 3], controller.Partition("t").Replicas.Select(static n => n.Value));
     }
 
@@ -170,7 +170,7 @@ public class ReassignmentTests
         var results = controller.Run(controller.Machine.DecideReassign([new("t", 0, [4, 2, 3]), new("t", 0, null), new("t", 0, null)], false));
 
         Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.NoReassignmentInProgress], results.Select(static r => r.Error));
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public class ReassignmentTests
         restored.Restore(Controller.Snapshot(controller.Image));
 
         Assert.Equal(Controller.Describe(controller.Image), Controller.Describe(restored.Image));
-        Assert.True(restored.Image.TopicsByName["t"].Partitions[0].IsMoving);
+        Assert.True(restored.Image.TopicsByName["t"].Partitions[0].HasTarget);
     }
 
     private static Controller WithTopic()

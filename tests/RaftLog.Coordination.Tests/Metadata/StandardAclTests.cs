@@ -18,11 +18,11 @@ public class StandardAclTests
     public void A_rule_is_there_once_however_often_it_is_created()
     {
         Assert.Equal([new(), new()], Create(Rule, Rule));
-        var again = _controller.Machine.DecideCreateRules([Rule]);
+        var again = _controller.Machine.DecideCreateAcls([Rule]);
 
         Assert.Empty(again.Records);
         Assert.Equal([new AclCreateResult()], again.Result);
-        Assert.Equal([Rule], _controller.Image.AccessRules);
+        Assert.Equal([Rule], _controller.Image.Acls);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public class StandardAclTests
             ],
             results.Select(static result => result.Message));
         Assert.All(results[..^1], static result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
-        Assert.Equal([Rule], _controller.Image.AccessRules);
+        Assert.Equal([Rule], _controller.Image.Acls);
     }
 
     [Fact]
@@ -64,13 +64,13 @@ public class StandardAclTests
         var other = Rule with { Name = "bills" };
         Create(Rule, prefixed, wildcard, other);
 
-        var results = _controller.Run(_controller.Machine.DecideDeleteRules(
+        var results = _controller.Run(_controller.Machine.DecideDeleteAcls(
             [All with { Pattern = AclPattern.Match, Name = "orders", Resource = AclResource.Topic }, All with { Permission = AclPermission.Deny }, All with { Pattern = AclPattern.Unknown }]));
 
         Assert.Equal([wildcard, Rule, prefixed], results[0].Deleted);
         Assert.Equal([wildcard], results[1].Deleted);
         Assert.Equal((ErrorCode.InvalidRequest, "Unknown patternFilter."), (results[2].Error, results[2].Message));
-        Assert.Equal([other], _controller.Image.AccessRules);
+        Assert.Equal([other], _controller.Image.Acls);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public class StandardAclTests
             Rule with { Pattern = AclPattern.Prefixed, Name = "ord" },
             Rule with { Pattern = AclPattern.Prefixed, Name = "orders.eu" });
 
-        var meant = _controller.Image.AccessRules.Where((All with { Pattern = pattern, Name = name }).Includes);
+        var meant = _controller.Image.Acls.Where((All with { Pattern = pattern, Name = name }).Includes);
 
         Assert.Equal(expected, string.Join(' ', meant.Select(static rule => $"{rule.Name},{(rule.Pattern == AclPattern.Literal ? "literal" : "prefixed")}")));
     }
@@ -99,10 +99,10 @@ public class StandardAclTests
         var rules = Enumerable.Range(0, 10_001).Select(static i => Rule with { Name = $"t{i}" }).ToArray();
 
         Assert.All(Create(rules), static result => Assert.Equal(ErrorCode.PolicyViolation, result.Error));
-        Assert.Empty(_controller.Image.AccessRules);
+        Assert.Empty(_controller.Image.Acls);
         Create(rules[..10_000]);
         Create(rules[10_000]);
-        var deletion = _controller.Machine.DecideDeleteRules([All]);
+        var deletion = _controller.Machine.DecideDeleteAcls([All]);
 
         Assert.Empty(deletion.Records);
         Assert.Equal("Cannot remove more than 10000 acls in a single delete operation.", deletion.Result.Single().Message);
@@ -116,7 +116,7 @@ public class StandardAclTests
         var names = Enumerable.Range(0, 4000).Select(static i => $"t{i}").ToList();
         Create([.. names.Select(static name => Rule with { Name = name })]);
 
-        var deletion = _controller.Machine.DecideDeleteRules([.. names.Select(name => All with { Pattern = pattern, Name = name })]);
+        var deletion = _controller.Machine.DecideDeleteAcls([.. names.Select(name => All with { Pattern = pattern, Name = name })]);
 
         Assert.All(deletion.Result, result => Assert.Equal(expected, result.Error));
     }
@@ -126,7 +126,7 @@ public class StandardAclTests
     {
         Create([.. Enumerable.Range(0, 100).Select(static i => Rule with { Name = $"t{i}" })]);
 
-        var deletion = _controller.Machine.DecideDeleteRules([.. Enumerable.Repeat(All, 501)]);
+        var deletion = _controller.Machine.DecideDeleteAcls([.. Enumerable.Repeat(All, 501)]);
 
         Assert.Empty(deletion.Records);
         Assert.All(deletion.Result, static result => Assert.Equal(ErrorCode.InvalidRequest, result.Error));
@@ -138,7 +138,7 @@ public class StandardAclTests
         var controller = new Controller(2, ClusterFeatures.FormatLevelMax);
         controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.FormatLevelMax }));
 
-        var decision = controller.Machine.DecideCreateRules([Rule]);
+        var decision = controller.Machine.DecideCreateAcls([Rule]);
 
         Assert.Empty(decision.Records);
         Assert.Equal(ErrorCode.UnsupportedVersion, decision.Result.Single().Error);
@@ -160,5 +160,5 @@ public class StandardAclTests
         return controller;
     }
 
-    private AclCreateResult[] Create(params StandardAcl[] rules) => [.. _controller.Run(_controller.Machine.DecideCreateRules([.. rules]))];
+    private AclCreateResult[] Create(params StandardAcl[] rules) => [.. _controller.Run(_controller.Machine.DecideCreateAcls([.. rules]))];
 }

@@ -39,7 +39,7 @@ public class UncleanElectionTests
 
         _controller.Report(5, "t", 0, epoch + 1, [1, 2, 3, 4, 5], index: 60);
 
-        Assert.False(_controller.Partition("t").IsMoving);
+        Assert.False(_controller.Partition("t").HasTarget);
         Assert.Equal(5, _controller.Partition("t").State.Voters.Length);
     }
 
@@ -48,7 +48,7 @@ public class UncleanElectionTests
     {
         var first = _controller.Run(Decide(Log(5))).Single().Survivor!;
 
-        var second = _controller.Run(Decide([Log(5) with { IsDamaged = true }, .. Enumerable.Range(1, 4).Select(id => Log(id) with { IsClosed = true, Voters = [] })])).Single().Survivor!;
+        var second = _controller.Run(Decide([Log(5) with { IsCorrupt = true }, .. Enumerable.Range(1, 4).Select(id => Log(id) with { IsClosed = true, Voters = [] })])).Single().Survivor!;
 
         Assert.Equal(1, second.Replica.Node.Value);
         Assert.True(second.Epoch > first.Epoch);
@@ -61,7 +61,7 @@ public class UncleanElectionTests
 
         Assert.Equal(5, Elect(witness, Log(5)).Survivor!.Replica.Node.Value);
         AssertRefused("no live broker has an intact log", witness);
-        AssertRefused("no live broker has an intact log", Log(4) with { IsDamaged = true });
+        AssertRefused("no live broker has an intact log", Log(4) with { IsCorrupt = true });
         AssertRefused("no live broker has an intact log", Log(4, lastIndex: 0) with { IsRefilling = true });
     }
 
@@ -167,9 +167,9 @@ public class UncleanElectionTests
     [Fact]
     public void A_broker_of_an_older_release_is_named_as_the_one_in_the_way()
     {
-        var old = new MetadataMachine(_controller.Lookup) { FormatLevelMax = ClusterFeatures.SurvivorsLevel - 1 };
+        var old = new MetadataMachine(_controller.Lookup) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         old.Replay(old.DecideForm().Records);
-        old.Replay(old.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.SurvivorsLevel - 1 }).Records);
+        old.Replay(old.DecideRegisterBroker(Controller.Broker(1) with { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 }).Records);
         old.Replay(old.DecideCreateTopics([_controller.Assigned("t", [1])], false).Records);
 
         var result = Assert.Single(old.DecideUncleanElection([("t", 0)], ReplicaSurvey.None).Result);
@@ -184,7 +184,7 @@ public class UncleanElectionTests
         _controller.Run(_controller.Machine.DecideCreateTopics([_controller.Assigned("single", [1])], false));
         _controller.Report(1, "single", 0, epoch: 1, [1]);
         _controller.Run(_controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
-        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1, uuid: 9) with { FormatLevelMax = ClusterFeatures.SurvivorsLevel }));
+        _controller.Run(_controller.Machine.DecideRegisterBroker(Controller.Broker(1, uuid: 9) with { FormatLevelMax = ClusterFeatures.UncleanElectionLevel }));
 
         var result = _controller.Machine.DecideUncleanElection([("single", 0)], ReplicaSurvey.None).Result.Single();
 
@@ -227,7 +227,7 @@ public class UncleanElectionTests
 
     private static Controller LedBy(int leader)
     {
-        const int Level = ClusterFeatures.SurvivorsLevel;
+        const int Level = ClusterFeatures.UncleanElectionLevel;
         var controller = new Controller(0, Level);
         for (var id = 1; id <= 5; id++) controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(id) with { FormatLevelMax = Level }));
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("t", [1, 2, 3, 4, 5])], false));

@@ -77,7 +77,7 @@ public class WitnessTests
         for (var i = 0; i < 3; i++) Lead(controller, i);
         ReconcileWitnesses(controller);
 
-        Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal((true, false, 3), (p.IsMoving, p.IsReassigning, p.Target.Length)));
+        Assert.All(controller.Topic("t").Partitions, static p => Assert.Equal((true, false, 3), (p.HasTarget, p.IsReassigning, p.Target.Length)));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public class WitnessTests
         Assert.Equal(ErrorCode.NoReassignmentInProgress, controller.Reassign("t", 0, null).Error);
 
         Reach(controller);
-        Assert.Equal((false, 3), (controller.Partition("t").IsMoving, WitnessOf(controller.Partition("t"))));
+        Assert.Equal((false, 3), (controller.Partition("t").HasTarget, WitnessOf(controller.Partition("t"))));
         Assert.False(controller.Partition("t").LacksWitness);
     }
 
@@ -127,7 +127,7 @@ public class WitnessTests
         for (var round = 0; round < 2; round++)
         {
             ReconcileWitnesses(controller);
-            var moving = controller.Topic("t").Partitions.Where(static p => p.IsMoving).ToList();
+            var moving = controller.Topic("t").Partitions.Where(static p => p.HasTarget).ToList();
             Assert.InRange(moving.Count, 1, 100);
             Assert.Empty(MetadataMachine.DecideReconcileWitnesses(controller.Image).Records);
             foreach (var partition in moving) Reach(controller, partition.Index);
@@ -222,7 +222,7 @@ public class WitnessTests
         Assert.Equal([controller.Identity(1), controller.Identity(2), controller.Identity(3).AsWitness()], controller.Partition("t").Target);
         Assert.True(controller.Partition("t").IsReassigning);
         Reach(controller);
-        Assert.False(controller.Partition("t").IsMoving);
+        Assert.False(controller.Partition("t").HasTarget);
     }
 
     [Fact]

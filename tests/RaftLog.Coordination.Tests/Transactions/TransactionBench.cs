@@ -78,7 +78,7 @@ internal sealed class TransactionBench
     {
         foreach (var record in decision.Records) Log.Add(TransactionRecordCodec.Write(record));
         foreach (var order in decision.Markers) Orders.Enqueue(order);
-        foreach (var (ticket, response) in decision.Answers)
+        foreach (var (ticket, response) in decision.Responses)
         {
             Assert.Null(((Asked)ticket).Answer);
             ((Asked)ticket).Answer = (TransactionResponse)response;

@@ -56,7 +56,7 @@ public sealed class TransactionMachineTests
         var inherited = _bench.WriteMarkers();
         AssertAnswers();
 
-        Assert.Equal((marker with { CoordinatorEpoch = 2 }, isV2), (inherited.Marker, inherited.Transaction.RaisedEpoch));
+        Assert.Equal((marker with { CoordinatorEpoch = 2 }, isV2), (inherited.Marker, inherited.Transaction.BumpedEpoch));
         Assert.Empty(_bench.Orders);
 
         void AssertAnswers() => Assert.Equal((next, opposite), (_bench.End(producer, commits, isV2).Given, _bench.End(producer, !commits, isV2).Error));
@@ -71,7 +71,7 @@ public sealed class TransactionMachineTests
         var tired = _bench.Join(producer, 1);
         _bench.Pass(TransactionMachine.WaitMsMax);
         var dismissed = _bench.Join(producer, 2);
-        Assert.Same(dismissed, Assert.Single(_bench.Machine.TakeWaiting()));
+        Assert.Same(dismissed, Assert.Single(_bench.Machine.DrainPendingRequests()));
         var served = _bench.Join(producer, 3);
         Assert.Null(served.Answer);
         _bench.WriteMarkers();
@@ -209,7 +209,7 @@ public sealed class TransactionMachineTests
 
         Assert.Equal((Exhausted.Id, short.MaxValue), (marker.ProducerId, marker.ProducerEpoch));
         Assert.Equal(new ProducerIdentity(100, 0), asked.Given);
-        Assert.Equal(how == "succeed" ? TransactionResponse.Refused(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
+        Assert.Equal(how == "succeed" ? TransactionResponse.Rejected(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
         Assert.Equal(ErrorCode.None, bench.Join(asked.Given).Error);
 
         Asked AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);

@@ -26,7 +26,7 @@ public sealed class TransactionRecordCodecTests
             Partitions = StoredTransaction.NoPartitions.Union([new("t", 4), new("t", 1)]),
             StartedMs = 256,
             UpdatedMs = 512,
-            RaisedEpoch = true,
+            BumpedEpoch = true,
         };
 
         Assert.Equal((Key, Version1), Write(new TransactionRecord("tx", stored)));

@@ -31,7 +31,7 @@ internal static class PeerCorpus
                 new BeatCodec().Write(buffer, rows);
                 break;
             case FrameType.NodeHeartbeat: FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(random.Next(100), random.NextUInt64())); break;
-            case FrameType.Sleep: FrameEncoder.WriteSleep(buffer, QuiesceStep.Offer, new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))); break;
+            case FrameType.Sleep: FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, new SleepTie(Group(random), new Term(random.Next(9)), new LogIndex(random.Next(999)))); break;
             case FrameType.Ping: FrameEncoder.WritePing(buffer, random.NextUInt64()); break;
             case FrameType.Pong: FrameEncoder.WritePong(buffer, random.NextUInt64()); break;
             case FrameType.CallRequest: FrameEncoder.WriteCallRequest(buffer, random.NextUInt64(), 3, Bytes(random, pool)); break;

@@ -167,7 +167,7 @@ internal sealed class PeerTarget : FuzzTarget
             {
                 HandshakeCodec.HelloType => HandshakeCodec.TryReadHello(message, out _),
                 HandshakeCodec.ChallengeType => HandshakeCodec.TryReadChallenge(message, out _),
-                HandshakeCodec.RefusalType => HandshakeCodec.TryReadRefusal(message, out _),
+                HandshakeCodec.RejectionType => HandshakeCodec.TryReadRejection(message, out _),
                 _ => HandshakeCodec.TryReadProof(message, out _),
             };
             OracleException.Require(_allocation.IsWithinBound(message.Length, out var allocated), $"{allocated} bytes allocated for {message.Length}");
@@ -204,7 +204,7 @@ internal sealed class PeerTarget : FuzzTarget
         {
         }
 
-        public void OnSleep(QuiesceStep step, in SleepTie tie)
+        public void OnQuiesce(QuiesceStep step, in SleepTie tie)
         {
         }
 

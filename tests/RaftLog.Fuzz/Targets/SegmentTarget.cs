@@ -82,15 +82,15 @@ internal sealed class SegmentTarget(string name, string summary, LogFolderReader
             var disk = FileImage.ToDisk(_files, LogHarness.Directory);
             var services = new LogServices(_flusher, _pool, new TailCacheBudget(1 << 20));
             var recovered = PartitionLog.Open(disk, LogHarness.Directory, written.Group, written.Options, checkpoint, services);
-            Verdicts[(int)recovered.Verdict]++;
+            Verdicts[(int)recovered.Outcome]++;
             recovered.Log.Attach(this);
             var isSound = Serve(recovered.Log);
             Entries += _served.Count;
             if (!isSound) Refused++;
             OracleException.Require(
-                recovered.Verdict != RecoveryOutcome.Corrupt || (!isSound && _served.Count == 0), "a log that is corrupt serves nothing");
+                recovered.Outcome != RecoveryOutcome.Corrupt || (!isSound && _served.Count == 0), "a log that is corrupt serves nothing");
             ReadAround(recovered.Log, random, written);
-            if (!_isForged && recovered.Verdict != RecoveryOutcome.Corrupt) Judge(recovered, written, checkpoint, isSound, random);
+            if (!_isForged && recovered.Outcome != RecoveryOutcome.Corrupt) Judge(recovered, written, checkpoint, isSound, random);
             recovered.Log.Close();
         }
 

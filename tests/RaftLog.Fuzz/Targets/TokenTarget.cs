@@ -35,9 +35,9 @@ internal sealed class TokenTarget : FuzzTarget, IKeySource
 
     public override string Summary => "the messages of OAUTHBEARER";
 
-    TimeSpan IKeySource.Interval => TimeSpan.FromDays(1);
+    TimeSpan IKeySource.RefreshInterval => TimeSpan.FromDays(1);
 
-    TimeSpan IKeySource.Pause => TimeSpan.FromDays(1);
+    TimeSpan IKeySource.RefreshIntervalMin => TimeSpan.FromDays(1);
 
     private string Keys => $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","kid":"1","x":"{{Encode(_key.Q.X)}}","y":"{{Encode(_key.Q.Y)}}"}]}""";
 

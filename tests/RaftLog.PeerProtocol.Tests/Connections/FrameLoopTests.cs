@@ -45,7 +45,7 @@ public class FrameLoopTests
 
         public void OnNodeHeartbeat(SleepDigest digest) => throw new NotSupportedException();
 
-        public void OnSleep(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
+        public void OnQuiesce(QuiesceStep step, in SleepTie tie) => throw new NotSupportedException();
 
         public void OnPing(ulong number) => throw new NotSupportedException();
 

@@ -82,7 +82,7 @@ public sealed class FrameSenderTests : IDisposable
         while (Append(sender, taken, 100_000)) taken++;
 
         Assert.Equal(10, taken);
-        Assert.False(sender.HasDataRoom);
+        Assert.False(sender.HasDataCapacity);
         Assert.True(sender.TrySend(Frames.Group, Vote));
         Assert.Equal(0, _owner.Rooms);
         _output.Let(1000);
@@ -235,6 +235,6 @@ public sealed class FrameSenderTests : IDisposable
 
         public void OnSendFailed(Exception exception) => throw exception;
 
-        public void OnRoom() => Interlocked.Increment(ref Rooms);
+        public void OnCapacityAvailable() => Interlocked.Increment(ref Rooms);
     }
 }

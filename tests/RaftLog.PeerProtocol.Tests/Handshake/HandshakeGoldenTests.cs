@@ -36,21 +36,21 @@ public class HandshakeGoldenTests
 
         var refusal = new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
         Assert.Equal(Golden.Refusal, Convert.ToHexStringLower(HandshakeCodec.Encode(refusal)));
-        Assert.True(HandshakeCodec.TryReadRefusal(Convert.FromHexString(Golden.Refusal), out var read));
+        Assert.True(HandshakeCodec.TryReadRejection(Convert.FromHexString(Golden.Refusal), out var read));
         Assert.Equal(refusal, read);
     }
 
     [Fact]
     public void An_age_comes_last_and_earlier_releases_send_none()
     {
-        var hello = HandshakeCodec.Encode(Hello with { Age = 0x0102030405060708 });
-        var challenge = HandshakeCodec.Encode(Challenge with { RememberedAge = 258 });
+        var hello = HandshakeCodec.Encode(Hello with { Generation = 0x0102030405060708 });
+        var challenge = HandshakeCodec.Encode(Challenge with { LastSeenGeneration = 258 });
 
         Assert.Equal(Golden.Hello[(2 * HandshakeCodec.PrefixBytes)..] + "0807060504030201", Convert.ToHexStringLower(hello)[(2 * HandshakeCodec.PrefixBytes)..]);
         Assert.EndsWith("0201000000000000", Convert.ToHexStringLower(challenge), StringComparison.Ordinal);
         Assert.True(HandshakeCodec.TryReadHello(hello, out var said));
         Assert.True(HandshakeCodec.TryReadChallenge(challenge, out var answered));
-        Assert.Equal((0x0102030405060708, 258), (said!.Age, answered!.RememberedAge));
+        Assert.Equal((0x0102030405060708, 258), (said!.Generation, answered!.LastSeenGeneration));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public class HandshakeGoldenTests
             {
                 HandshakeCodec.HelloType => HandshakeCodec.TryReadHello(cut, out _),
                 HandshakeCodec.ChallengeType => HandshakeCodec.TryReadChallenge(cut, out _),
-                HandshakeCodec.RefusalType => HandshakeCodec.TryReadRefusal(cut, out _),
+                HandshakeCodec.RejectionType => HandshakeCodec.TryReadRejection(cut, out _),
                 _ => HandshakeCodec.TryReadProof(cut, out _),
             };
             Assert.False(isTaken);

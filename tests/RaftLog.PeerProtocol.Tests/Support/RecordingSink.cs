@@ -21,7 +21,7 @@ internal sealed class RecordingSink : IFrameSink
 
     public void OnNodeHeartbeat(SleepDigest digest) => Others.Add($"heartbeat {digest.Count} {digest.Sum:x}");
 
-    public void OnSleep(QuiesceStep step, in SleepTie tie) => Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");
+    public void OnQuiesce(QuiesceStep step, in SleepTie tie) => Others.Add($"sleep {step} {tie.Group.TopicId} {tie.Group.Partition} {tie.Term} {tie.LastIndex}");
 
     public void OnPing(ulong number) => Others.Add($"ping {number}");
 

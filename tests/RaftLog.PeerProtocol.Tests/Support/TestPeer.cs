@@ -146,7 +146,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
         Pulse.Beat();
     }
 
-    public void SleepReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
+    public void QuiesceReceived(NodeId from, Guid incarnation, QuiesceStep step, in SleepTie tie)
     {
         lock (_gate) _steps.Add((from, incarnation, step, tie));
         Pulse.Beat();

@@ -149,7 +149,7 @@ public class GoldenFrameTests
         var tie = new SleepTie(Frames.Group, new Term(4), new LogIndex(99));
 
         Check(Golden.NodeHeartbeat, buffer => FrameEncoder.WriteNodeHeartbeat(buffer, new SleepDigest(3, 0xFEDCBA9876543210)), "heartbeat 3 fedcba9876543210");
-        Check(Golden.Sleep, buffer => FrameEncoder.WriteSleep(buffer, QuiesceStep.Offer, tie), "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99");
+        Check(Golden.Sleep, buffer => FrameEncoder.WriteQuiesce(buffer, QuiesceStep.Offer, tie), "sleep Offer 11111111-2222-3333-4444-555555555555 7 4 99");
         Check(Golden.Ping, buffer => FrameEncoder.WritePing(buffer, 258), "ping 258");
         Check(Golden.Pong, buffer => FrameEncoder.WritePong(buffer, 258), "pong 258");
         Check(Golden.CallRequest, buffer => FrameEncoder.WriteCallRequest(buffer, 9, 42, pool.Copy("hello"u8)), "call 9 42 68656C6C6F");

@@ -29,7 +29,7 @@ public sealed class ClosedLogTests
             if (starts > 0) cluster[1].Kill();
             cluster[1].Start();
             cluster.Run(5000);
-            Assert.Equal(PartitionHealth.Damaged, cluster[1].Partition().Status.Health);
+            Assert.Equal(ReplicaHealth.Damaged, cluster[1].Partition().Status.Health);
             Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
         }
 

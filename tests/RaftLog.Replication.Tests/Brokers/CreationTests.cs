@@ -72,6 +72,6 @@ public sealed class CreationTests
 
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30));
         Assert.All(Enumerable.Range(0, 300), p => Assert.Equal((1 + (p % 3), 1), (cluster.Leader(p)!.Id.Value, cluster.Leader(p)!.Partition(p).Status.LeaderEpoch.Value)));
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 300), 8000, "all asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 300), 8000, "all asleep");
     }
 }

@@ -45,10 +45,10 @@ public sealed class FailedDiskTests
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
         cluster[3].Disk.LoseSector(UnreadableEndTests.LogOf(cluster[3]), sector: 3); // where nothing else is than the batch that was not synced
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == PartitionHealth.Damaged, 5000, "opened anew, and unreadable");
+        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Damaged, 5000, "opened anew, and unreadable");
 
         cluster[3].Disk.ReturnSectors();
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == PartitionHealth.Healthy, 10_000, "opened once more");
+        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Healthy, 10_000, "opened once more");
         var flushed = cluster[3].Partition().Replica.Store.AckableIndex;
         cluster[3].Kill(isNoticed: true, CrashMode.LosingAllUnsynced);
         cluster[3].Start();
@@ -76,7 +76,7 @@ public sealed class FailedDiskTests
         for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         var old = cluster[3].Partition();
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        cluster.RunUntil(() => old.Status.Health == PartitionHealth.Failed, 120_000, "failed in the background");
+        cluster.RunUntil(() => old.Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
 
@@ -96,7 +96,7 @@ public sealed class FailedDiskTests
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == PartitionHealth.Failed, 120_000, "failed in the background");
+        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
 
         cluster[3].Kill();
         cluster[3].Start();
@@ -176,12 +176,12 @@ public sealed class FailedDiskTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[3].Flushes = false;
         cluster[3].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Times: int.MaxValue));
-        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.SleepingCount == 1), 8000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(static n => n.Host!.QuiescedCount == 1), 8000, "asleep");
 
         cluster[3].Flushes = true;
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == PartitionHealth.Failed, 120_000, "failed in the background");
+        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Failed, 120_000, "failed in the background");
 
-        cluster.RunUntil(() => cluster.Leader()!.Host!.SleepingCount == 0, 300, "awake");
+        cluster.RunUntil(() => cluster.Leader()!.Host!.QuiescedCount == 0, 300, "awake");
     }
 
     [Fact]
@@ -192,10 +192,10 @@ public sealed class FailedDiskTests
         cluster.Produce();
         cluster.Run(60_000);
         Assert.InRange(cluster[3].Disk.Counters.FailedSyncs, 4, 7);
-        Assert.Equal(PartitionHealth.Failed, cluster[3].Partition().Status.Health);
+        Assert.Equal(ReplicaHealth.Failed, cluster[3].Partition().Status.Health);
 
         cluster[3].Disk.HealFaults();
-        cluster.RunUntil(() => cluster[3].Partition().Status.Health == PartitionHealth.Healthy, 70_000, "healthy");
+        cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Healthy, 70_000, "healthy");
     }
 
     private static TestCluster Ready(int nodes, PartitionSettings? settings = null)
@@ -215,7 +215,7 @@ public sealed class FailedDiskTests
         node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
         cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 1000), AckLevel.Quorum, new Answers(), 0);
         cluster.Settle();
-        Assert.Equal((PartitionHealth.Failed, false, NodeId.None), (partition.Status.Health, partition.Status.IsLeader, partition.Status.Leader));
+        Assert.Equal((ReplicaHealth.Failed, false, NodeId.None), (partition.Status.Health, partition.Status.IsLeader, partition.Status.Leader));
         return partition;
     }
 }

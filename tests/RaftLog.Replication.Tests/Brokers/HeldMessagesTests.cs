@@ -13,7 +13,7 @@ public sealed class HeldMessagesTests
         cluster.RunUntil(() => cluster.Leader() is not null, 20_000, "a leader");
         var follower = cluster.Nodes.First(n => n != cluster.Leader());
         follower.Flushes = false;
-        _ = follower.Host!.Doubt.DistrustAllAsync();
+        _ = follower.Host!.Rollback.MarkAllSuspectAsync();
 
         for (var second = 0; second < 120; second++)
         {

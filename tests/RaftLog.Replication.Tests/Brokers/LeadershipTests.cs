@@ -11,7 +11,7 @@ public sealed class LeadershipTests
     public async Task A_broker_that_drains_hands_everything_over_and_takes_nothing_back(bool sleeps)
     {
         using var cluster = Ready(partitions: 12);
-        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 12), 5000, "asleep");
+        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 12), 5000, "asleep");
 
         var drained = cluster[1].Host!.DrainAsync(TimeSpan.FromSeconds(5));
         cluster.RunUntil(() => drained.IsCompleted, 1000, "drained");
@@ -141,7 +141,7 @@ public sealed class LeadershipTests
         cluster[1].Kill(isNoticed: true);
         cluster.RunUntil(() => Enumerable.Range(0, 3).All(p => cluster.Leader(p) is not null), 2000, "led by others");
         cluster.Run(10_000);
-        Assert.All(cluster.Nodes.Skip(1), n => Assert.Equal(3, n.Host!.SleepingCount));
+        Assert.All(cluster.Nodes.Skip(1), n => Assert.Equal(3, n.Host!.QuiescedCount));
 
         cluster[1].Start();
         Prefer(cluster, 1);
@@ -149,7 +149,7 @@ public sealed class LeadershipTests
         Assert.All(Enumerable.Range(0, 3), p => Assert.NotEqual(1, cluster.Leader(p)!.Id.Value));
         cluster.RunUntil(() => Enumerable.Range(0, 3).All(p => cluster.Leader(p)!.Id.Value == 1), 7000, "led by the preferred");
 
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 3), 5000, "asleep again");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 3), 5000, "asleep again");
     }
 
     [Theory]
@@ -319,7 +319,7 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 0).Status);
-        cluster.Run(RejectedBatches.KeptFor + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
+        cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
         var answers = new Answers();
@@ -332,7 +332,7 @@ public sealed class LeadershipTests
         cluster.Run(3000);
 
         Assert.Equal(ProduceStatus.NotLeader, answers[0].Status);
-        cluster.Run(RejectedBatches.KeptFor);
+        cluster.Run(RejectedBatches.Expiration);
         Assert.Equal(ProduceStatus.OutOfOrderSequence, cluster.Produce(0, producerId: 7, sequence: 5).Status);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 1).Status);
     }

@@ -30,8 +30,8 @@ public sealed class LostEndTests
             // The third may have more. Somebody has to say that it does not come back, and is told what may be missing.
             cluster.Run(10_000);
             Assert.Null(cluster.Leader());
-            var logs = cluster.Nodes.Skip(1).Select(n => n.Host!.Survivors.Describe(TestCluster.Group(), n.Partition().Name, Term.Zero).Single()).ToList();
-            Assert.All(logs, static log => Assert.Equal((false, false, false), (log.IsDamaged, log.IsClosed, log.IsRefilling)));
+            var logs = cluster.Nodes.Skip(1).Select(n => n.Host!.UncleanRecovery.Describe(TestCluster.Group(), n.Partition().Name, Term.Zero).Single()).ToList();
+            Assert.All(logs, static log => Assert.Equal((false, false, false), (log.IsCorrupt, log.IsClosed, log.IsRefilling)));
             Assert.InRange(logs[0].EndOffset.Value, 5, logs[1].EndOffset.Value - 1);
             return;
         }

@@ -24,10 +24,10 @@ public sealed class MoveTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(300);
         Assert.Equal(21, cluster[4].Partition().Status.HighWatermark.Value);
-        Assert.Equal(0, cluster[1].Host!.MovesUnderWay);
+        Assert.Equal(0, cluster[1].Host!.ReassignmentsInProgress);
         var report = cluster[1].Partition().Report!;
         Assert.Equal([1, 2, 4], report.Voters.Select(v => v.Node.Value));
-        cluster.RunUntil(() => new[] { 1, 2, 4 }.All(id => cluster[id].Host!.SleepingCount == 1), 8000, "asleep after the move");
+        cluster.RunUntil(() => new[] { 1, 2, 4 }.All(id => cluster[id].Host!.QuiescedCount == 1), 8000, "asleep after the move");
     }
 
     [Fact]
@@ -158,14 +158,14 @@ public sealed class MoveTests
         SetTarget(cluster, 1, 2, 4);
         cluster.RunUntil(() => Configuration(cluster).Learners.Count == 1, 500, "a learner that never comes");
         cluster.Run(2000);
-        Assert.Equal(1, cluster[1].Host!.MovesUnderWay);
+        Assert.Equal(1, cluster[1].Host!.ReassignmentsInProgress);
 
         foreach (var node in cluster.Nodes.Take(3)) node.Partition().SetTarget(null);
         cluster.RunUntil(() => Configuration(cluster).Learners.Count == 0, 500, "no learner");
         cluster.Run(100);
 
         Assert.Equal([1, 2, 3], Voters(cluster));
-        Assert.Equal(0, cluster[1].Host!.MovesUnderWay);
+        Assert.Equal(0, cluster[1].Host!.ReassignmentsInProgress);
     }
 
     [Fact]
@@ -208,14 +208,14 @@ public sealed class MoveTests
     {
         using var cluster = Ready(nodes: 4);
         for (var i = 0; i < 20; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce(valueBytes: 900_000).Status);
-        cluster[1].Host!.LimitCatchUp(1_000_000);
+        cluster[1].Host!.ThrottleCatchUp(1_000_000);
         cluster.OpenOn(4);
         SetTarget(cluster, 1, 2, 3, 4);
         cluster.Run(5000);
 
         var learner = Assert.Single(await cluster[1].Partition().DescribeReplicasAsync(), r => !r.IsVoter);
         Assert.InRange(learner.AckableIndex.Value, 3, 9);
-        cluster[1].Host!.LimitCatchUp(null);
+        cluster[1].Host!.ThrottleCatchUp(null);
         cluster.RunUntil(() => Voters(cluster) is [1, 2, 3, 4] && !IsJoint(cluster), 2500, "promoted");
     }
 
@@ -328,7 +328,7 @@ public sealed class MoveTests
         Assert.Equal([TestCluster.Group()], cluster[1].Host!.ListLeftovers());
         cluster.OpenOn(1);
 
-        Assert.Equal((PartitionHealth.Healthy, true), (cluster[1].Partition().Status.Health, cluster[1].Partition().IsRefilling));
+        Assert.Equal((ReplicaHealth.Healthy, true), (cluster[1].Partition().Status.Health, cluster[1].Partition().IsRefilling));
         Assert.True(cluster[1].DeleteExcluded(report));
         Assert.Empty(cluster[1].Host!.ListLeftovers());
     }

@@ -18,7 +18,7 @@ public sealed class NewLeaderTests
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 2));
         Assert.Equal(ProduceStatus.NotLeader, Produce(cluster, 7, 4));
 
-        cluster.Run(RejectedBatches.KeptFor + TimeSpan.FromSeconds(1));
+        cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1));
         Assert.Equal(ProduceStatus.OutOfOrderSequence, Produce(cluster, 7, 4));
     }
 
@@ -45,7 +45,7 @@ public sealed class NewLeaderTests
         Assert.Equal(ProduceStatus.NotLeader, Produce(cluster, producer: 8, sequence: 3));
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 9, 0));
 
-        cluster.Run(RejectedBatches.KeptFor + TimeSpan.FromSeconds(1));
+        cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1));
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 8, 3));
     }
 

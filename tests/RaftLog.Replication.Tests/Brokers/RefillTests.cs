@@ -29,7 +29,7 @@ public sealed class RefillTests
 
         cluster[3].Start();
         Assert.Equal(isMissing, cluster[3].Partition().IsRefilling);
-        Assert.Equal(PartitionHealth.Healthy, cluster[3].Partition().Status.Health);
+        Assert.Equal(ReplicaHealth.Healthy, cluster[3].Partition().Status.Health);
         Repair.Corruption.Scrub(cluster[3]);
         cluster.RunUntil(() => IsWhole(cluster[3]), 3000, "complete");
 
@@ -59,7 +59,7 @@ public sealed class RefillTests
         cluster[3].Start();
         cluster.Run(2000);
 
-        Assert.Equal(PartitionHealth.Damaged, cluster[3].Partition().Status.Health);
+        Assert.Equal(ReplicaHealth.Damaged, cluster[3].Partition().Status.Health);
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
         Assert.True(cluster[3].Disk.FileExists(path));
     }
@@ -139,7 +139,7 @@ public sealed class RefillTests
         RequireRefill(cluster[1]);
         cluster.Run(2500);
         Assert.Same(old, cluster[1].Partition());
-        Assert.Equal(PartitionHealth.Damaged, old.Status.Health);
+        Assert.Equal(ReplicaHealth.Damaged, old.Status.Health);
 
         cluster[1].Disk.HealFaults();
         cluster.RunUntil(() => cluster[1].Partition() != old && IsWhole(cluster[1]), 5000, "refilled");
@@ -232,7 +232,7 @@ public sealed class RefillTests
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 6000, "a leader with the damaged replica's vote");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(3000);
-        Assert.Equal((cluster[3], PartitionHealth.Healthy), (cluster.Leader(), cluster[1].Partition().Status.Health));
+        Assert.Equal((cluster[3], ReplicaHealth.Healthy), (cluster.Leader(), cluster[1].Partition().Status.Health));
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
 
         cluster[2].Start();
@@ -282,7 +282,7 @@ public sealed class RefillTests
         Fill(cluster, 20); // held by the others
         RequireRefill(rotten);
         cluster.Run(3000);
-        Assert.NotNull(rotten.Partition().Damage);
+        Assert.NotNull(rotten.Partition().Corruption);
         Assert.False(rotten.Partition().IsRefilling);
 
         leader.Flushes = true;
@@ -391,8 +391,8 @@ public sealed class RefillTests
         cluster.Run(3000);
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        Assert.Equal(PartitionHealth.Healthy, cluster[1].Partition().Status.Health);
-        Assert.Equal(ReadStatus.Damaged, cluster[1].Partition().ReadFromDisk(default, 1, true, false).Status);
+        Assert.Equal(ReplicaHealth.Healthy, cluster[1].Partition().Status.Health);
+        Assert.Equal(ReadStatus.Corrupt, cluster[1].Partition().ReadFromDisk(default, 1, true, false).Status);
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
         Assert.True(cluster[2].Partition().Status.LogEndOffset.Value < 60);
 
@@ -417,7 +417,7 @@ public sealed class RefillTests
     }
 
     internal static bool IsWhole(TestNode node) =>
-        node.Partition() is { IsRefilling: false, Damage: null } partition && partition.Status.Health == PartitionHealth.Healthy;
+        node.Partition() is { IsRefilling: false, Corruption: null } partition && partition.Status.Health == ReplicaHealth.Healthy;
 
     private static TestCluster Ready(ReplicationOptions? options = null)
     {
@@ -456,7 +456,7 @@ public sealed class RefillTests
     private static void RequireRefill(TestNode node)
     {
         var replica = node.Partition().Replica;
-        replica.DamageFound(new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
+        replica.ReportCorruption(new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
     }
 
     internal static void AssertEqualLogs(TestCluster cluster) => AssertEqualLogs(cluster.Nodes);

@@ -39,12 +39,12 @@ public sealed class ReportTests
     public void A_broker_that_dies_leaves_the_in_sync_set_and_comes_back_to_it_even_of_a_sleeping_group(bool sleeps)
     {
         using var cluster = Ready(out _);
-        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 1), 5000, "asleep");
+        if (sleeps) cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
 
         cluster[3].Kill();
         cluster.Run(900);
         Assert.Equal([1, 2], InSync(cluster[1]));
-        Assert.Equal(sleeps ? 1 : 0, cluster[1].Host!.SleepingCount);
+        Assert.Equal(sleeps ? 1 : 0, cluster[1].Host!.QuiescedCount);
         cluster[3].Start();
         cluster.Run(300);
 
@@ -62,7 +62,7 @@ public sealed class ReportTests
             cluster[3].Kill(isNoticed: true);
             cluster.Run(millisecondsAway);
             cluster[3].Start();
-            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 1), 5000, "asleep");
+            cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
             if (cluster[1].Partition().InSyncCount != 3) lost.Add(millisecondsAway);
         }
 
@@ -86,7 +86,7 @@ public sealed class ReportTests
             for (var i = 0; i < 15 && cluster.Traffic.GetValueOrDefault("Agreed") < 2; i++) cluster.Run(10);
             cluster.Hasten();
             cluster.Settle(); // No time passes.
-            if (cluster[1].Host!.SleepingCount == 0) continue;
+            if (cluster[1].Host!.QuiescedCount == 0) continue;
             slept++;
             if (cluster[1].Partition().InSyncCount != 3) lost.Add(millisecondsAway);
         }
@@ -102,14 +102,14 @@ public sealed class ReportTests
         cluster.Run(300);
         cluster.Open(0);
         cluster.Open(1);
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 2), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 2), 5000, "asleep");
         var awake = 0;
         cluster.Sending = (from, to, what) =>
         {
             // The thread has woken both partitions, and has yet to say why. Meanwhile the first one falls asleep again.
             if (from != cluster[1].Id || to != cluster[3].Id || what != "Heartbeat" || ++awake < 2) return;
             cluster.Sending = null;
-            cluster.RunUntil(() => cluster[1].Host!.SleepingCount == 1, 5000, "asleep again");
+            cluster.RunUntil(() => cluster[1].Host!.QuiescedCount == 1, 5000, "asleep again");
         };
 
         cluster[3].Kill();
@@ -152,7 +152,7 @@ public sealed class ReportTests
         cluster.Run(300);
         int[] nodes = [.. Enumerable.Range(1, replicas)];
         cluster.Open(nodes: nodes);
-        cluster.RunUntil(() => nodes.All(id => cluster[id].Host!.SleepingCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => nodes.All(id => cluster[id].Host!.QuiescedCount == 1), 5000, "asleep");
         cluster[replicas].Kill();
         cluster.Run(900);
         var reports = Take(cluster[1]);
@@ -239,7 +239,7 @@ public sealed class ReportTests
     public void A_produce_that_wakes_its_group_finds_its_followers_in_sync()
     {
         using var cluster = Ready(out _, settings: new PartitionSettings { MinInSyncReplicas = 3 });
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
 
         var answers = new Answers();
         cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);

@@ -55,7 +55,7 @@ public sealed class RollTests
         using var cluster = new TestCluster();
         cluster.Run(300);
         var id = new RaftGroupId(new Guid("99999999-2222-3333-4444-555555555555"), 0);
-        var groups = cluster.Nodes.Select(node => node.Host!.OpenStateGroup(
+        var groups = cluster.Nodes.Select(node => node.Host!.OpenStateMachine(
             id, "words", [.. cluster.Nodes.Select(static other => other.Member)], new NoState(), new StateMachineReplicaSettings())).ToList();
         cluster.RunUntil(() => groups[0].Status.CanServe, 300, "a leader");
         Command(cluster, groups[0], 2);

@@ -14,7 +14,7 @@ public sealed class SleepTests
         cluster.Run(5000);
 
         Assert.Equal(["node heartbeat"], cluster.Traffic.Keys);
-        Assert.All(cluster.Nodes, node => Assert.Equal((1, 0), (node.Host!.SleepingCount, node.Host.AwakeCount)));
+        Assert.All(cluster.Nodes, node => Assert.Equal((1, 0), (node.Host!.QuiescedCount, node.Host.AwakeCount)));
         Assert.True(cluster.Leader()!.Partition().Status.CanServe);
     }
 
@@ -144,7 +144,7 @@ public sealed class SleepTests
 
         follower.Kill(isNoticed: true);
         cluster.Run(5000);
-        Assert.All(cluster.Nodes.Where(n => n.IsUp), n => Assert.Equal(20, n.Host!.SleepingCount));
+        Assert.All(cluster.Nodes.Where(n => n.IsUp), n => Assert.Equal(20, n.Host!.QuiescedCount));
         cluster.ForgetTraffic();
         follower.Start();
         cluster.RunUntil(() => Partitions(20).All(p => !follower.Partition(p).Status.Leader.IsNone), 300, "the follower knows its leaders");
@@ -163,7 +163,7 @@ public sealed class SleepTests
         cluster.Run(1000);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(4000);
-        Assert.Equal(1, cluster.Leader()!.Host!.SleepingCount);
+        Assert.Equal(1, cluster.Leader()!.Host!.QuiescedCount);
 
         follower.Start();
         cluster.RunUntil(() => follower.Partition().Status.HighWatermark.Value == 1, 500, "the follower holds what it missed");
@@ -204,7 +204,7 @@ public sealed class SleepTests
     [Fact]
     public void A_group_never_falls_asleep_on_a_minority()
     {
-        using var cluster = new TestCluster(5, new ReplicationOptions { SleepAfter = TimeSpan.FromMilliseconds(200), MaintenanceInterval = TimeSpan.FromHours(1) });
+        using var cluster = new TestCluster(5, new ReplicationOptions { QuiesceAfter = TimeSpan.FromMilliseconds(200), MaintenanceInterval = TimeSpan.FromHours(1) });
         cluster.Run(300);
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 300, "a leader");
@@ -221,7 +221,7 @@ public sealed class SleepTests
         for (var i = 0; i < 300; i++)
         {
             cluster.Run(10);
-            Assert.Equal(0, cluster[1].Host!.SleepingCount);
+            Assert.Equal(0, cluster[1].Host!.QuiescedCount);
         }
 
         Assert.False(cluster[1].Partition().Status.IsLeader);
@@ -239,7 +239,7 @@ public sealed class SleepTests
     }
 
     private static void AssertFallsAsleepAgain(TestCluster cluster, int partitions = 1) =>
-        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.SleepingCount == partitions), 8000, "all groups asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == partitions), 8000, "all groups asleep");
 
     private static void CutOff(TestCluster cluster, TestNode node)
     {

@@ -28,17 +28,17 @@ public sealed class StateMachineReplicaRefillTests
         for (var i = 0; i < commands; i++) Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
-        stopped.DamageFound(new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
+        stopped.ReportCorruption(new LogCorruption(CorruptionKind.BadSnapshot, "words", 0, stopped.Store.LastIndex, "planted"));
         cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 3000, "a leader, and a replica opened anew");
         Say(cluster, groups, words, "the last word");
-        cluster.RunUntil(() => groups[victim - 1].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex == groups[victim % 3].Status.CommitIndex, 3000, "filled again");
+        cluster.RunUntil(() => groups[victim - 1].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex == groups[victim % 3].Status.CommitIndex, 3000, "filled again");
 
         cluster.Run(500);
         Assert.Equal(commands + 1, words[victim - 1].Said.Count);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.True(words[victim - 1].Restores > 1);
         Assert.Single(cluster[victim].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
-        Assert.Equal(PartitionHealth.Damaged, stopped.Health);
+        Assert.Equal(ReplicaHealth.Damaged, stopped.Health);
     }
 
     [Fact]
@@ -58,11 +58,11 @@ public sealed class StateMachineReplicaRefillTests
         cluster[3].Start();
         groups[2] = OpenOn(cluster, cluster[3], words[2]);
         cluster.Run(5000);
-        Assert.Equal((PartitionHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
+        Assert.Equal((ReplicaHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
 
         cluster.Heal();
-        cluster.RunUntil(() => groups[2].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex >= groups[0].Status.CommitIndex, 5000, "filled again");
+        cluster.RunUntil(() => groups[2].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex >= groups[0].Status.CommitIndex, 5000, "filled again");
         cluster.Run(500);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.Empty(cluster[3].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
@@ -85,7 +85,7 @@ public sealed class StateMachineReplicaRefillTests
 
         foreach (var node in cluster.Nodes) node.Start();
         groups = [.. cluster.Nodes.Select((node, i) => OpenOn(cluster, node, words[i]))];
-        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups.TrueForAll(g => g.Status.Health == PartitionHealth.Healthy), 10_000, "a leader");
+        cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups.TrueForAll(g => g.Status.Health == ReplicaHealth.Healthy), 10_000, "a leader");
 
         Say(cluster, groups, words, "the last word");
         cluster.Run(500);
@@ -115,7 +115,7 @@ public sealed class StateMachineReplicaRefillTests
             cluster[3].Start();
             groups[2] = OpenOn(cluster, cluster[3], words[2]);
             cluster.Run(500);
-            Assert.Equal((PartitionHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
+            Assert.Equal((ReplicaHealth.Damaged, true), (groups[2].Status.Health, groups[2].Status.AwaitsLeader));
             var logs = isStopped ? cluster[3].Host!.Stop().Select(static log => (log.Key, log.Value)) : cluster[3].Host!.TakeCheckpoints();
             cluster[3].Checkpoint!.Write(logs, clean: false);
             cluster[3].Kill(isNoticed: true);
@@ -144,8 +144,8 @@ public sealed class StateMachineReplicaRefillTests
 
         cluster[1].Start();
         groups[0] = OpenOn(cluster, cluster[1], words[0], voters: 2);
-        Assert.Equal(PartitionHealth.Damaged, groups[0].Status.Health);
-        cluster.RunUntil(() => groups[0].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex >= groups[2].Status.CommitIndex, 6000, "filled again");
+        Assert.Equal(ReplicaHealth.Damaged, groups[0].Status.Health);
+        cluster.RunUntil(() => groups[0].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex >= groups[2].Status.CommitIndex, 6000, "filled again");
 
         Assert.Equal(["the first word", "the last word"], words[0].Said);
     }
@@ -167,8 +167,8 @@ public sealed class StateMachineReplicaRefillTests
         Say(cluster, groups, words, "the last word");
         cluster.Run(1000);
 
-        Assert.Equal(PartitionHealth.Failed, stopped.Health);
-        Assert.Equal(PartitionHealth.Healthy, groups[victim - 1].Status.Health);
+        Assert.Equal(ReplicaHealth.Failed, stopped.Health);
+        Assert.Equal(ReplicaHealth.Healthy, groups[victim - 1].Status.Health);
         Assert.All(words, w => Assert.Equal(words[0].Said, w.Said));
         Assert.InRange(words[0].Said.Count, 301, 302);
         Assert.Empty(cluster[victim].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
@@ -190,7 +190,7 @@ public sealed class StateMachineReplicaRefillTests
 
         cluster.Heal();
         cluster.RunUntil(() => groups[0].Replica != deposed, 6000, "opened anew");
-        cluster.RunUntil(() => groups[0].Status is { Health: PartitionHealth.Healthy } s && s.CommitIndex == groups[1].Status.CommitIndex, 6000, "filled again");
+        cluster.RunUntil(() => groups[0].Status is { Health: ReplicaHealth.Healthy } s && s.CommitIndex == groups[1].Status.CommitIndex, 6000, "filled again");
 
         Assert.Equal(["word 0", "word 1", "word 2", "word 3", "word 4"], words[0].Said);
     }
@@ -203,7 +203,7 @@ public sealed class StateMachineReplicaRefillTests
         return (words, groups);
     }
 
-    private static StateMachineReplica OpenOn(TestCluster cluster, TestNode node, Words words, int voters = 3) => node.Host!.OpenStateGroup(
+    private static StateMachineReplica OpenOn(TestCluster cluster, TestNode node, Words words, int voters = 3) => node.Host!.OpenStateMachine(
         Id, "words", [.. cluster.Nodes.Take(voters).Select(m => m.Member)], words, new StateMachineReplicaSettings { SegmentBytes = 4096 });
 
     private static void Say(TestCluster cluster, List<StateMachineReplica> groups, List<Words> words, string word)

@@ -25,7 +25,7 @@ public sealed class StuckLeaderTests
         cluster[1].Disk.FlipBit($"{RefillTests.FolderOf(cluster[1])}/00000000000000000001.log", 2000, 3);
         cluster[1].Start();
         cluster.Run(500);
-        Assert.Null(cluster[1].Partition().Damage);
+        Assert.Null(cluster[1].Partition().Corruption);
         if (!canRepair) cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue));
         cluster[4].Kill(isNoticed: true);
         cluster[2].Partition().TransferLeadershipAsync(cluster[1].Id);
@@ -63,7 +63,7 @@ public sealed class StuckLeaderTests
 
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 20_000, "a leader that commits");
         Assert.InRange(cluster.Produce().BaseOffset.Value, 3, 82);
-        cluster.RunUntil(() => cluster[1].Partition().Damage is null, 60_000, "the end of the corruption");
+        cluster.RunUntil(() => cluster[1].Partition().Corruption is null, 60_000, "the end of the corruption");
         cluster.Run(2000);
         RefillTests.AssertEqualLogs(cluster);
     }

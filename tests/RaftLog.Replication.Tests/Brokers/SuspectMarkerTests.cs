@@ -71,7 +71,7 @@ public sealed class SuspectMarkerTests
         cluster[2].Start(opens: !followsSurvivor);
         if (followsSurvivor)
         {
-            cluster[2].Host!.Survivors.Follow(TestCluster.Group(), new TopicPartition("orders", 0), new Term(1), isLed: true, isWanted: true);
+            cluster[2].Host!.UncleanRecovery.Follow(TestCluster.Group(), new TopicPartition("orders", 0), new Term(1), hasLeader: true, isAssigned: true);
             cluster.OpenOn(2);
         }
 
@@ -200,7 +200,7 @@ public sealed class SuspectMarkerTests
         var follower = cluster.Nodes.First(n => n != cluster.Leader());
         cluster.Cut(cluster.Leader()!.Id.Value, follower.Id.Value);
 
-        var onRecord = follower.Host!.Doubt.DistrustAllAsync();
+        var onRecord = follower.Host!.Rollback.MarkAllSuspectAsync();
         Assert.True(follower.Partition().Replica.Node.IsSuspect);
         Assert.False(onRecord.IsCompleted);
         while (follower.FlushOne())
@@ -223,7 +223,7 @@ public sealed class SuspectMarkerTests
         Produce(cluster, 3);
         var leader = cluster.Leader()!;
 
-        var onRecord = leader.Host!.Doubt.DistrustAllAsync();
+        var onRecord = leader.Host!.Rollback.MarkAllSuspectAsync();
         cluster.Settle();
 
         Assert.True(onRecord.IsCompletedSuccessfully);

@@ -193,7 +193,7 @@ internal sealed class TestCluster : IDisposable
     internal ProduceOutcome Produce(int partition = 0, long producerId = -1, int sequence = -1, int valueBytes = 100, bool takesAppendTime = false)
     {
         var answers = new Answers();
-        var batch = Batch(1, producerId, sequence, valueBytes) with { TakesAppendTime = takesAppendTime };
+        var batch = Batch(1, producerId, sequence, valueBytes) with { UsesLogAppendTime = takesAppendTime };
         Leader(partition)!.Partition(partition).Produce(batch, AckLevel.Quorum, answers, 0);
         RunUntil(() => answers.Has(0), 2000, "an answer");
         return answers[0];

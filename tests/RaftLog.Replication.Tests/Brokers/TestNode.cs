@@ -150,14 +150,14 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     private void DistrustACopy(ReplicationHost host)
     {
         var age = DirectoryGeneration.Load(Disk);
-        if (age.Doubt is not null)
+        if (age.RollbackEvidence is not null)
         {
-            var onRecord = host.Doubt.DistrustAllAsync();
+            var onRecord = host.Rollback.MarkAllSuspectAsync();
             _flushes.FlushAll();
             Assert.True(onRecord.IsCompletedSuccessfully);
         }
 
-        age.Grow();
+        age.Increment();
     }
 
     private void OpenNow(int partition, IReadOnlyList<Member> voters, PartitionSettings settings) =>
@@ -220,10 +220,10 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
             if (IsAlive) cluster.Transmit(node.Id, to, "node heartbeat", host => host.HeartbeatReceived(node.Id, Incarnation, digest));
         }
 
-        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
-            if (IsAlive) cluster.Transmit(node.Id, to, step.ToString(), host => host.SleepReceived(node.Id, Incarnation, step, copy));
+            if (IsAlive) cluster.Transmit(node.Id, to, step.ToString(), host => host.QuiesceReceived(node.Id, Incarnation, step, copy));
         }
 
         private static void Release(in RaftMessage message, LogEntry[] entries)

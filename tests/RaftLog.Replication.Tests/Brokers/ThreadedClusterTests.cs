@@ -156,7 +156,7 @@ public sealed class ThreadedClusterTests
                     TickInterval = TimeSpan.FromMilliseconds(5),
                     Heartbeat = TimeSpan.FromMilliseconds(10),
                     ElectionTimeout = TimeSpan.FromMilliseconds(400),
-                    SleepAfter = TimeSpan.Zero,
+                    QuiesceAfter = TimeSpan.Zero,
                 },
             });
             Task.Factory.StartNew(Deliver, TaskCreationOptions.LongRunning);
@@ -198,10 +198,10 @@ public sealed class ThreadedClusterTests
 
         public void SendHeartbeat(NodeId to, SleepDigest digest) => _network.Post(to, host => host.HeartbeatReceived(Id, _incarnation, digest));
 
-        public void SendSleep(NodeId to, QuiesceStep step, in SleepTie tie)
+        public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie)
         {
             var copy = tie;
-            _network.Post(to, host => host.SleepReceived(Id, _incarnation, step, copy));
+            _network.Post(to, host => host.QuiesceReceived(Id, _incarnation, step, copy));
         }
 
         private void Deliver()

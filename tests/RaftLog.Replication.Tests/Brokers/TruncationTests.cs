@@ -62,7 +62,7 @@ public sealed class TruncationTests
         // The first sync is the truncation's, the next that of the entry in its place.
         cluster[1].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log", Skip: 1));
         cluster[1].Start();
-        cluster.RunUntil(() => cluster[1].Partition().Status.Health == PartitionHealth.Failed, 4000, "failed");
+        cluster.RunUntil(() => cluster[1].Partition().Status.Health == ReplicaHealth.Failed, 4000, "failed");
         cluster[1].Kill(isNoticed: true, crash);
         cluster[1].Start();
 
@@ -77,7 +77,7 @@ public sealed class TruncationTests
 
         DeposeFirst(cluster, decays: true);
 
-        Assert.Equal(PartitionHealth.Healthy, cluster[1].Partition().Status.Health);
+        Assert.Equal(ReplicaHealth.Healthy, cluster[1].Partition().Status.Health);
     }
 
     /// <summary>The first broker appends a batch that nobody else gets, and then has another leader's entries in its place. Returns what the producer hears.</summary>

@@ -36,7 +36,7 @@ public sealed class UnreadableEndTests
         using var cluster = Ready(nodes: 3);
         cluster[3].Kill(isNoticed: true);
         LoseEnd(cluster[3]);
-        cluster.RunUntil(() => cluster.Nodes.Take(2).All(node => node.Host!.SleepingCount == 1), 60_000, "two sleep");
+        cluster.RunUntil(() => cluster.Nodes.Take(2).All(node => node.Host!.QuiescedCount == 1), 60_000, "two sleep");
 
         cluster[3].Start();
 
@@ -52,7 +52,7 @@ public sealed class UnreadableEndTests
         LoseEnd(cluster[3]);
         cluster[3].Start();
         cluster.Run(10_000);
-        Assert.Equal(PartitionHealth.Damaged, cluster[3].Partition().Status.Health);
+        Assert.Equal(ReplicaHealth.Damaged, cluster[3].Partition().Status.Health);
 
         cluster[3].Disk.ReturnSectors();
 

@@ -104,7 +104,7 @@ public sealed class WitnessTests
         UnreadableEndTests.LoseEnd(cluster[3]);
 
         cluster[3].Start();
-        cluster.RunUntil(() => ReplicaOf(cluster[3]) is { Health: PartitionHealth.Healthy, Node.IsRefilling: false }, 5000, "filled again");
+        cluster.RunUntil(() => ReplicaOf(cluster[3]) is { Health: ReplicaHealth.Healthy, Node.IsRefilling: false }, 5000, "filled again");
 
         cluster[cluster.Leader()!.Id.Value].Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader() is not null, 3000, "the other copy leads");
@@ -175,7 +175,7 @@ public sealed class WitnessTests
         var leader = cluster.Leader()!;
         cluster[3].Kill(isNoticed: true);
         Produce(cluster);
-        cluster.RunUntil(() => leader.Host!.SleepingCount == 1 && leader.Partition().HasUnhealthyWitness, 5000, "asleep without the witness");
+        cluster.RunUntil(() => leader.Host!.QuiescedCount == 1 && leader.Partition().HasUnhealthyWitness, 5000, "asleep without the witness");
 
         cluster[3].Start();
 
@@ -242,7 +242,7 @@ public sealed class WitnessTests
     {
         using var cluster = Ready();
         Produce(cluster);
-        cluster.RunUntil(() => cluster.Nodes.All(node => node.Host!.SleepingCount == 1), 5000, "asleep");
+        cluster.RunUntil(() => cluster.Nodes.All(node => node.Host!.QuiescedCount == 1), 5000, "asleep");
 
         cluster.Leader()!.Kill(isNoticed: true);
         cluster.RunUntil(() => cluster.Leader() is not null, 2000, "another leader");

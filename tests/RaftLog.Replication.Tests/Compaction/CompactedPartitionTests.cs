@@ -37,7 +37,7 @@ public sealed class CompactedPartitionTests : IDisposable
         Write("b=2 a=3");
 
         AllComeToHold("2:c=1 4:b=2 5:a=3");
-        _cluster.RunUntil(() => _cluster.Nodes.All(node => node.Host!.SleepingCount == 1), 3000, "sleep");
+        _cluster.RunUntil(() => _cluster.Nodes.All(node => node.Host!.QuiescedCount == 1), 3000, "sleep");
         _cluster.ForgetTraffic();
         _cluster.Run(2 * DeleteRetentionMs);
 
@@ -96,7 +96,7 @@ public sealed class CompactedPartitionTests : IDisposable
 
         AllComeToHold("2:b=1");
         _cluster.Run(3000);
-        Assert.Null(_cluster[3].Partition().Replica.Corruption.Damage);
+        Assert.Null(_cluster[3].Partition().Replica.Corruption.Detected);
         Assert.Single(_cluster[3].Disk.ListDirectories("quarantine"));
     }
 
@@ -362,14 +362,14 @@ public sealed class CompactedPartitionTests : IDisposable
         _cluster.RunUntil(() => Holds(_cluster[1]) == "1:b=1 2:a= 3:c=1", 3000, "the first pass");
         var first = _cluster[1].Partition();
         Corruption.FlipBatch(_cluster[1].Disk, RefillTests.FolderOf(_cluster[1]), offset: 0);
-        first.Replica.DamageFound(Corruption.Find(first.Replica.Store)[0]);
+        first.Replica.ReportCorruption(Corruption.Find(first.Replica.Store)[0]);
         _cluster.Run(1000);
-        Assert.NotNull(first.Damage);
+        Assert.NotNull(first.Corruption);
 
         Pause(2, false);
         Pause(3, false);
 
-        _cluster.RunUntil(() => first.Damage is null, 10_000, "the repair");
+        _cluster.RunUntil(() => first.Corruption is null, 10_000, "the repair");
         AllComeToHold("1:b=1 3:c=1");
     }
 

@@ -21,8 +21,8 @@ public sealed class CompactionFilterTests
             var left = CarryOut(log, [log.Order], keyMapBytes: 1 << 16, crashes: null);
 
             Assert.Equal([$"seed {seed}", .. log.Expected()], left.SelectMany(TextRecords.Of).Prepend($"seed {seed}"));
-            Assert.All(log.Order.Remembered, offset => Assert.Contains(left, batch => new RecordBatchHeader(batch).BaseOffset == offset));
-            Assert.All(left.Where(batch => TextRecords.Of(batch).Count == 0), batch => Assert.True(log.Order.Remembers(new RecordBatchHeader(batch).BaseOffset)));
+            Assert.All(log.Order.RetainedBatchOffsets, offset => Assert.Contains(left, batch => new RecordBatchHeader(batch).BaseOffset == offset));
+            Assert.All(left.Where(batch => TextRecords.Of(batch).Count == 0), batch => Assert.True(log.Order.RetainsBatch(new RecordBatchHeader(batch).BaseOffset)));
         }
     }
 
@@ -47,21 +47,21 @@ public sealed class CompactionFilterTests
     {
         byte[]?[] batches = [.. log.Batches];
         var progress = CompactionProgress.None;
-        while (Array.Find(orders, order => !progress.Fulfils(order)) is { } order)
+        while (Array.Find(orders, order => !progress.Satisfies(order)) is { } order)
         {
             _keys.Reset(progress.End, order.End, keyMapBytes);
             var filter = new CompactionFilter(order, progress, new AbortedTransactions([.. log.Aborted]), _keys);
             for (var i = progress.NextIndex.Value; i < batches.Length && filter.WantsMore; i++)
             {
-                if (batches[i] is { } batch) filter.Learn(EntryOf(i, batch), batch);
+                if (batches[i] is { } batch) filter.IndexEntry(EntryOf(i, batch), batch);
             }
 
-            filter.EndLearning();
+            filter.EndIndexing();
             var reached = crashes?.Next(4) == 0 ? crashes.NextInt64(filter.EndIndex.Value) : filter.EndIndex.Value;
             for (var i = 0; i < reached; i++)
             {
                 if (batches[i] is not { } batch) continue;
-                var verdict = filter.Judge(EntryOf(i, batch), batch, out var replacement);
+                var verdict = filter.FilterEntry(EntryOf(i, batch), batch, out var replacement);
                 if (verdict != EntryAction.Keep) batches[i] = verdict == EntryAction.Drop ? null : replacement.ToArray();
             }
 
@@ -110,7 +110,7 @@ public sealed class CompactionFilterTests
             var (text, transaction) = _records[at];
             var isYoung = at >= Order.Horizon.Value;
             if (at >= Order.End.Value) return true;
-            if (text == Marker) return isYoung || Order.Remembers(new(at)) || Enumerable.Range(0, at).Any(i => _records[i].Transaction == transaction && Stays(i));
+            if (text == Marker) return isYoung || Order.RetainsBatch(new(at)) || Enumerable.Range(0, at).Any(i => _records[i].Transaction == transaction && Stays(i));
             if (IsAborted(at)) return false;
             if (text[0] == '=') return true;
             var isLatest = !Enumerable.Range(0, (int)Order.End.Value).Any(i => i > at && !IsAborted(i) && _records[i].Text.Split('=')[0] == text.Split('=')[0]);

@@ -52,7 +52,7 @@ public sealed class RangeRepairTests : IDisposable
         AllHeal();
         node.Kill(mode: CrashMode.LosingAllUnsynced);
         node.Start();
-        Assert.Null(node.Partition().Damage);
+        Assert.Null(node.Partition().Corruption);
         AllHeal();
     }
 
@@ -122,7 +122,7 @@ public sealed class RangeRepairTests : IDisposable
         var first = _cluster[1].Partition();
 
         // The second lost entry shows once the copy gets there.
-        for (var round = 0; first.Damage is not null; round++)
+        for (var round = 0; first.Corruption is not null; round++)
         {
             Assert.InRange(round, 0, 1);
             _cluster.Run(3000);
@@ -183,7 +183,7 @@ public sealed class RangeRepairTests : IDisposable
         foreach (var node in _cluster.Nodes) Scrub(node);
         _cluster.Run(3000);
         var leader = _cluster.Leader()!.Partition();
-        Assert.Equal(ReadStatus.Damaged, leader.ReadFromDisk(new Offset(offset), 1, true, false).Status);
+        Assert.Equal(ReadStatus.Corrupt, leader.ReadFromDisk(new Offset(offset), 1, true, false).Status);
         var range = Assert.Single(_cluster.Await(leader.DescribeCorruptionAsync()));
         Assert.Equal(DiscardOutcome.NotLost, _cluster.Await(leader.DiscardCorruptAsync([range with { EndOffset = range.EndOffset + 1 }])));
 
@@ -250,7 +250,7 @@ public sealed class RangeRepairTests : IDisposable
         Scrub(_cluster[2]);
         _cluster.Settle();
 
-        Assert.NotNull(_cluster[2].Partition().Damage);
+        Assert.NotNull(_cluster[2].Partition().Corruption);
         _cluster[3].Start();
         AllHeal();
     }
@@ -330,8 +330,8 @@ public sealed class RangeRepairTests : IDisposable
         node.Disk.Inject(new SimulatedFault(DiskOperation.Write, ".swap", Times: int.MaxValue) { Failure = DiskFailure.Full });
         Scrub(node);
         _cluster.Run(3000);
-        Assert.NotNull(node.Partition().Damage);
-        Assert.Equal(PartitionHealth.Healthy, node.Partition().Status.Health);
+        Assert.NotNull(node.Partition().Corruption);
+        Assert.Equal(ReplicaHealth.Healthy, node.Partition().Status.Health);
 
         node.Disk.HealFaults();
 

@@ -95,7 +95,7 @@ public sealed class EvictedAbortsTests
         var after = TransactionSteps.On(restarted, settings);
 
         Assert.Equal((ReadStatus.Ok, 1, ""), after.Read(0));
-        Assert.Equal((ReadStatus.Damaged, 1, ""), after.Read(1));
+        Assert.Equal((ReadStatus.Corrupt, 1, ""), after.Read(1));
         Assert.Equal([3], Consume(after.Partition, 3, 1 << 20));
     }
 

@@ -73,7 +73,7 @@ public sealed class TransactionRecoveryTests
             var after = TransactionSteps.On(broker);
 
             Assert.Equal((ReadStatus.Ok, 1, ""), after.Read(0));
-            Assert.Equal((ReadStatus.Damaged, 1, ""), after.Read(1));
+            Assert.Equal((ReadStatus.Corrupt, 1, ""), after.Read(1));
             Assert.Equal((ReadStatus.Ok, 5, ""), after.Read(3));
             broker.Stop();
         }

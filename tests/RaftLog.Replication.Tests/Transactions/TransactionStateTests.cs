@@ -54,11 +54,11 @@ public sealed class TransactionStateTests
 
         for (var i = 0; i < ProducerLimits.PartitionMax; i++) Replay(TransactionSteps.Batch(100 + i, 0, isTransactional: false));
         Assert.Null(_state.Producers.Find(2));
-        _state.Producers.ForgetExpired(2 * ExpirationMs);
+        _state.Producers.RemoveExpired(2 * ExpirationMs);
         Assert.Equal(Offset.Zero, Assert.Single(_state.Producers.Describe(2 * ExpirationMs)).TransactionFirstOffset);
 
         Replay(Abort(1));
-        _state.Producers.ForgetExpired(2 * ExpirationMs);
+        _state.Producers.RemoveExpired(2 * ExpirationMs);
         Assert.Equal(0, _state.Producers.Count);
     }
 
@@ -76,7 +76,7 @@ public sealed class TransactionStateTests
     {
         Replay(TransactionSteps.Batch(7, 0), TransactionSteps.Batch(8, 0), TransactionSteps.Batch(7, 1));
 
-        _state.Transactions.SettleBefore(new Offset(2));
+        _state.Transactions.EndTransactionsBefore(new Offset(2));
 
         Assert.Equal(2, StableAt(3));
         Replay(Abort(7));

@@ -95,7 +95,7 @@ public sealed class LostBrokerTests
 
     private static Task<ReadOnlyMemory<byte>> AskAsync(PeerCallDispatcher other, TimeProvider time) =>
         new AdminPeerCall(PeerCallKind.Report, static _ => throw new InvalidOperationException("Another broker is asked."), new NodeId(1), new OnePeer(other), time)
-            .AskAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
+            .SendAsync(new NodeId(2), default, TimeSpan.FromSeconds(2), TestContext.Current.CancellationToken);
 
     private sealed class OnePeer(PeerCallDispatcher calls) : IPeerCalls
     {

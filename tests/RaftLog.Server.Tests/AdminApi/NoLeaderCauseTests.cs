@@ -70,7 +70,7 @@ public sealed class NoLeaderCauseTests
             watches[voter.Node.Value] = watch with
             {
                 Replicas = voter.IsWitness ? [] : [new ReplicaObservation(PartitionId.Of(group), figures)],
-                Logs = state == "P" ? null : ReplicaLogsCodec.EncodeAnswer([log]).ToArray(),
+                Logs = state == "P" ? null : ReplicaLogsCodec.EncodeResponse([log]).ToArray(),
             };
         }
 

@@ -48,8 +48,8 @@ internal sealed class OpenApiDocument
     {
         var schema = Typed("string");
         if (parameter.Default is { } text) schema["default"] = text;
-        if (parameter.Words is ["true", "false"]) schema = new() { ["type"] = "boolean", ["default"] = parameter.Default == "true" };
-        else if (parameter.Words is { } words) schema["enum"] = ArrayOf(words);
+        if (parameter.AllowedValues is ["true", "false"]) schema = new() { ["type"] = "boolean", ["default"] = parameter.Default == "true" };
+        else if (parameter.AllowedValues is { } words) schema["enum"] = ArrayOf(words);
         if (parameter.Range is var (min, max))
         {
             schema = Typed("integer", max > int.MaxValue ? "int64" : "int32");
@@ -73,9 +73,9 @@ internal sealed class OpenApiDocument
             operation["requestBody"]!["required"] = true; // just set
         }
 
-        var responses = new JsonObject { ["200"] = Body(route.Creates ? "The result of a dry run." : CommentOn(route.Answer.Type), route.Answer.Type) };
-        if (route.Creates) responses["201"] = Body("The resource was created.", route.Answer.Type);
-        if (route.IsTagged) responses["304"] = new JsonObject { ["description"] = "Not modified: the ETag matches If-None-Match." };
+        var responses = new JsonObject { ["200"] = Body(route.Creates ? "The result of a dry run." : CommentOn(route.ResponseType.Type), route.ResponseType.Type) };
+        if (route.Creates) responses["201"] = Body("The resource was created.", route.ResponseType.Type);
+        if (route.HasETag) responses["304"] = new JsonObject { ["description"] = "Not modified: the ETag matches If-None-Match." };
         responses["default"] = new JsonObject { ["$ref"] = "#/components/responses/Problem" };
         operation["responses"] = responses;
         return operation;

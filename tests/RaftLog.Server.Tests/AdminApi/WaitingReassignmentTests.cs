@@ -27,7 +27,7 @@ public sealed class WaitingReassignmentTests
         var cancelled = await cluster.DecideAsync(static machine => machine.DecideReassign([new("orders", 0, null)], true));
         Assert.Equal(ErrorCode.None, cancelled.Single().Error);
         await cluster.EverywhereAsync(
-            "orders", static partition => !partition.IsMoving && partition.State.Voters.SequenceEqual(partition.Assignment) && partition.Replicas.Length == 3);
+            "orders", static partition => !partition.HasTarget && partition.State.Voters.SequenceEqual(partition.Assignment) && partition.Replicas.Length == 3);
         await api.UntilAsync<Explanation<ReplicaLook>>(
             Question, static seen => !seen.Causes.Any(IsBlocked) && seen.Figures.Any(static each => each.Role == MemberRole.Leader), isWhole: false);
     }

@@ -29,7 +29,7 @@ public sealed class CertificateTrustTests : IDisposable
         var shown = issuer.Issue("other", issuerAddress: $"http://{listener.LocalEndpoint}/issuer.crt");
         var broker = Open(_folder.Write("broker", root));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(shown), broker.ForAccepting());
+        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(shown), broker.ServerOptions());
         var (dialling, _) = await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(shown));
         var own = Record.Exception(() => Open(_folder.Write("other", shown, root.Pem)));
 
@@ -48,12 +48,12 @@ public sealed class CertificateTrustTests : IDisposable
         using var theirs = new TestAuthority("theirs", root);
         var (one, other) = (Open(_folder.Write("one", ours)), Open(_folder.Write("other", ours.Issue("other"), ours.Pem, chain: [ours.Pem, root.Pem])));
 
-        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
-        Assert.Equal((null, null), await ShakeHandsAsync(other.Dialling(), one.ForAccepting()));
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
+        Assert.Equal((null, null), await ShakeHandsAsync(other.Dialling(), one.ServerOptions()));
         Assert.Empty(_log.Lines);
 
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ForAccepting())).Accepting);
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ForAccepting())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting);
         Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling);
     }
 
@@ -71,7 +71,7 @@ public sealed class CertificateTrustTests : IDisposable
 
         foreach (var chain in (string[][])[[], [forged.Pem], [ours.Pem], [forged.Pem, forgedRoot.Pem], [ours.Pem, forged.Pem, root.Pem, forgedRoot.Pem]])
         {
-            Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ForAccepting())).Accepting);
+            Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ServerOptions())).Accepting);
             Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling);
         }
     }
@@ -85,7 +85,7 @@ public sealed class CertificateTrustTests : IDisposable
         var broker = Open(_folder.Write("broker", stolen, ours.Pem));
         var made = TestAuthority.IssueWith(stolen, "intruder");
 
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ForAccepting())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ServerOptions())).Accepting);
     }
 
     /// <summary>One certificate for all brokers, without any authority.</summary>
@@ -96,7 +96,7 @@ public sealed class CertificateTrustTests : IDisposable
         var files = _folder.Write("all", shared.Self, shared.Pem);
         var (one, other) = (Open(files), Open(files));
 
-        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class LeadershipTransfersTests
         var calls = new FakePeerCalls((to, kind, request) =>
         {
             Assert.Equal((new NodeId(1), (byte)PeerCallKind.TransferLeadership), (to, kind));
-            return there.AnswerAsync(Peer, request, CancellationToken.None).AsTask();
+            return there.HandleAsync(Peer, request, CancellationToken.None).AsTask();
         });
         var here = new LeadershipTransfers(new NodeId(2), broker, calls, TimeProvider.System);
         var known = broker.PartitionOf("t").Id;
@@ -86,7 +86,7 @@ public sealed class LeadershipTransfersTests
         var call = new byte[length];
         if (length >= 4) call[3] = 1;
 
-        await Assert.ThrowsAsync<InvalidDataException>(() => transfers.AnswerAsync(Peer, call, CancellationToken.None).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() => transfers.HandleAsync(Peer, call, CancellationToken.None).AsTask());
     }
 
     private static LeadershipTransfer Transfer(Guid topic, int from, int to) =>

@@ -22,7 +22,7 @@ public sealed class PeerTlsTests : IDisposable
         using var authority = new TestAuthority("ours");
         var (one, other) = (Open(_folder.Write("one", authority)), Open(_folder.Write("other", authority)));
 
-        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
 
         Assert.Empty(_log.Lines);
     }
@@ -34,7 +34,7 @@ public sealed class PeerTlsTests : IDisposable
         using var stranger = new TestAuthority("theirs");
         var acceptor = Open(_folder.Write("broker", authority));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(stranger.Issue("intruder")), acceptor.ForAccepting());
+        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(stranger.Issue("intruder")), acceptor.ServerOptions());
 
         Assert.IsType<AuthenticationException>(accepting);
         var line = Assert.Single(_log.Lines);
@@ -67,7 +67,7 @@ public sealed class PeerTlsTests : IDisposable
                 TargetHost = "localhost",
                 RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=broker",
             },
-            acceptor.ForAccepting());
+            acceptor.ServerOptions());
 
         Assert.IsType<AuthenticationException>(accepting);
         Assert.StartsWith("tls: Rejected the certificate of a connecting broker: no certificate was presented", Assert.Single(_log.Lines), StringComparison.Ordinal);
@@ -79,7 +79,7 @@ public sealed class PeerTlsTests : IDisposable
         using var authority = new TestAuthority("ours");
         var acceptor = Open(_folder.Write("broker", authority));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(authority.Issue("late", until: -1)), acceptor.ForAccepting());
+        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(authority.Issue("late", until: -1)), acceptor.ServerOptions());
 
         Assert.IsType<AuthenticationException>(accepting);
         Assert.Contains("CN=late is not trusted", Assert.Single(_log.Lines), StringComparison.Ordinal);
@@ -92,13 +92,13 @@ public sealed class PeerTlsTests : IDisposable
         using var next = new TestAuthority("next");
         var files = _folder.Write("one", authority);
         var (one, other) = (Open(files), Open(_folder.Write("other", next)));
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ForAccepting())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
 
         File.WriteAllText(files.Key!, "half a file");
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ForAccepting())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
         _folder.Write("one", next);
 
-        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
         Assert.True(_log.Says("the previous certificates remain in use"));
         Assert.True(_log.Says("for other brokers: new connections use CN=one"));
     }
@@ -115,12 +115,12 @@ public sealed class PeerTlsTests : IDisposable
         _folder.Write("one", next);
         foreach (var path in (string[])[files.Certificate!, files.Key!, files.Ca!]) File.Move(path, Path.Combine(_folder.Path, "after", Path.GetFileName(path)));
         var (one, other) = (Open(linked), Open(_folder.Write("other", next)));
-        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ForAccepting())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(one.Dialling(), other.ServerOptions())).Accepting);
 
         Directory.Delete(Path.Combine(_folder.Path, "current"));
         Point("after");
 
-        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ForAccepting()));
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
 
         // As Kubernetes mounts secrets: the file's link stays, and what it goes through is another.
         string Link(string path)

@@ -11,7 +11,7 @@ namespace RaftLog.Server.Tests.Cluster;
 /// <summary>Handshakes over loopback, with brokers and with others who show what they like and believe everybody.</summary>
 internal static class TlsHandshake
 {
-    internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) => broker.ForDialling(new PeerAddress("localhost", 1));
+    internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) => broker.ClientOptions(new PeerAddress("localhost", 1));
 
     /// <summary>Somebody who connects with this certificate.</summary>
     internal static SslClientAuthenticationOptions StrangerDialling((string Certificate, string Key) shown, params string[] chain) => new()

@@ -20,7 +20,7 @@ public sealed class BootstrapRulesTests
     [Fact]
     public void The_lowest_of_all_empty_seeds_begins_and_the_others_wait_for_it()
     {
-        var keep = Assert.IsType<BootstrapStep.Keep>(Rules(1).Decide(own: null, Seen(Empty(2), Empty(3))));
+        var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own: null, Seen(Empty(2), Empty(3))));
         Assert.False(keep.Formation.IsComplete);
         Assert.Equal([1, 2, 3], keep.Formation.Voters.Select(v => v.Node.Value));
         Assert.Equal("seed 1 has not started the bootstrap yet", Assert.IsType<BootstrapStep.Wait>(Rules(3).Decide(own: null, Seen(Empty(1), Empty(2)))).Missing);
@@ -32,7 +32,7 @@ public sealed class BootstrapRulesTests
         var formed = Formation("c-1", isComplete: true, uuids: [71, 72, 3]);
 
         // 1 and 2 were wiped: they join as strangers and form nothing.
-        var keep = Assert.IsType<BootstrapStep.Keep>(Rules(1).Decide(own: null, Seen(Empty(2), new(new(3), Uuid(3), formed))));
+        var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own: null, Seen(Empty(2), new(new(3), Uuid(3), formed))));
         Assert.Equal(formed, keep.Formation);
         Assert.False(keep.Formation.IsVoter(new NodeId(1), Uuid(1)));
     }
@@ -48,7 +48,7 @@ public sealed class BootstrapRulesTests
 
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own, Seen(new SeedDescription(new(2), Uuid(2), own))));
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own, Seen(new SeedDescription(new(2), Uuid(2), own), Empty(3))));
-        var keep = Assert.IsType<BootstrapStep.Keep>(Rules(1).Decide(own, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
+        var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
         Assert.Equal(own with { IsComplete = true }, keep.Formation);
         Assert.IsType<BootstrapStep.Done>(Rules(1).Decide(keep.Formation, Seen()));
     }
@@ -58,7 +58,7 @@ public sealed class BootstrapRulesTests
     {
         var own = Formation("c-1", isComplete: false, uuids: [71, 2, 3]);
 
-        Assert.IsType<BootstrapStep.Keep>(Rules(2).Decide(own, Seen(Empty(1), new(new(3), Uuid(3), own))));
+        Assert.IsType<BootstrapStep.Persist>(Rules(2).Decide(own, Seen(Empty(1), new(new(3), Uuid(3), own))));
         Assert.IsType<BootstrapStep.Wait>(Rules(1).Decide(own: null, Seen(new(new(2), Uuid(2), own), new(new(3), Uuid(3), own))));
     }
 
@@ -76,8 +76,8 @@ public sealed class BootstrapRulesTests
                 foreach (var at in order.Concat([0, 1, 2, 0, 1, 2, 0, 1, 2]))
                 {
                     var step = Rules(at + 1).Decide(seeds[at].Formation, Seen([.. seeds.Where(seed => seed != seeds[at])]));
-                    Assert.IsNotType<BootstrapStep.Refuse>(step);
-                    if (step is BootstrapStep.Keep keep) seeds[at] = seeds[at] with { Formation = keep.Formation };
+                    Assert.IsNotType<BootstrapStep.Reject>(step);
+                    if (step is BootstrapStep.Persist keep) seeds[at] = seeds[at] with { Formation = keep.Formation };
                 }
 
                 Assert.True(Assert.Single(seeds.Select(static seed => seed.Formation).Distinct())!.IsComplete);
@@ -104,7 +104,7 @@ public sealed class BootstrapRulesTests
     {
         Assert.IsType<BootstrapStep.Wait>(Rules(9).Decide(own: null, Seen(Empty(1), Empty(2), Empty(3))));
         var formed = Formation("c-1", isComplete: true, uuids: [1, 2, 3]);
-        Assert.Equal(formed, Assert.IsType<BootstrapStep.Keep>(Rules(9).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), formed)))).Formation);
+        Assert.Equal(formed, Assert.IsType<BootstrapStep.Persist>(Rules(9).Decide(own: null, Seen(new SeedDescription(new(2), Uuid(2), formed)))).Formation);
     }
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class BootstrapRulesTests
     private static Dictionary<NodeId, SeedDescription> Seen(params SeedDescription[] others) => others.ToDictionary(static o => o.Node);
 
     private static void Refused(string reason, BootstrapStep step) =>
-        Assert.Contains(reason, Assert.IsType<BootstrapStep.Refuse>(step).Reason, StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.IsType<BootstrapStep.Reject>(step).Reason, StringComparison.Ordinal);
 
     private sealed class World
     {
@@ -170,7 +170,7 @@ public sealed class BootstrapRulesTests
             var others = Enumerable.Range(0, 3).Where(o => o != seed && (reach & (1 << o)) != 0)
                 .ToDictionary(o => new NodeId(o + 1), o => new SeedDescription(new(o + 1), _uuids[o], _kept[o]));
             var rules = new BootstrapRules(new(seed + 1), _uuids[seed], Seeds, wantedId: null, () => $"c-{_nextId++}");
-            if (rules.Decide(_kept[seed], others) is not BootstrapStep.Keep keep) return;
+            if (rules.Decide(_kept[seed], others) is not BootstrapStep.Persist keep) return;
             Assert.True(_kept[seed] is null || _kept[seed]!.IsSameAs(keep.Formation), "what is kept is never replaced");
             _kept[seed] = keep.Formation;
             if (keep.Formation.IsComplete) _completed.Add(keep.Formation.ClusterId);

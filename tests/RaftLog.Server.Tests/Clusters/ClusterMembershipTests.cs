@@ -149,7 +149,7 @@ public sealed class ClusterMembershipTests
         var peers = cluster[1].Node.Peers!;
         var gone = cluster.Image(1).Brokers[2] with { Id = new NodeId(9), Peer = new PeerEndpoint("gone.test", 9) };
 
-        peers.Hear([gone]);
+        peers.AddDiscovered([gone]);
 
         await TestCluster.EventuallyAsync(() => !peers.Others.Contains(gone.Id));
         Assert.Equal([2, 3], peers.Others.Select(static peer => peer.Value).Order());
@@ -203,7 +203,7 @@ public sealed class ClusterMembershipTests
         {
             var answer = await broker.Member.Metadata.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
             Assert.Equal([(byte)controller, (byte)broker.Member.Metadata.SelfId.Value, 42], answer.Bytes.ToArray());
-            Assert.False(answer.IsRepeated);
+            Assert.False(answer.IsRetried);
         }
     }
 
@@ -219,7 +219,7 @@ public sealed class ClusterMembershipTests
 
         var answer = await other.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
 
-        Assert.Equal((true, 2), (answer.IsRepeated, times));
+        Assert.Equal((true, 2), (answer.IsRetried, times));
     }
 
     [Fact]
@@ -255,7 +255,7 @@ public sealed class ClusterMembershipTests
 
         Assert.Equal(ErrorCode.None, moved[0].Error);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
-            b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { IsMoving: false } p && p.Assignment[0].Node.Value == to && p.Leader.Value == to));
+            b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { HasTarget: false } p && p.Assignment[0].Node.Value == to && p.Leader.Value == to));
         var name = new TopicPartition("orders", 0);
         await TestCluster.EventuallyAsync(() => !cluster[from].Node.Host.TryGet(name, out _));
         Assert.True(cluster[to].Node.Host.TryGet(name, out var there) && there.Status.IsLeader);

@@ -21,14 +21,14 @@ public sealed class ControlTests
     {
         var sessions = Sessions();
         _time.Advance(Timeout - TimeSpan.FromMilliseconds(1));
-        Assert.Null(sessions.DueFence(Broker(1)));
+        Assert.Null(sessions.PendingFenceChange(Broker(1)));
 
         _time.Advance(TimeSpan.FromMilliseconds(1));
-        Assert.True(sessions.DueFence(Broker(1)));
-        Assert.Null(sessions.DueFence(Broker(1) with { IsFenced = true }));
+        Assert.True(sessions.PendingFenceChange(Broker(1)));
+        Assert.Null(sessions.PendingFenceChange(Broker(1) with { IsFenced = true }));
 
-        sessions.Begin(new Term(2), new LogIndex(10));
-        Assert.Null(sessions.DueFence(Broker(1)));
+        sessions.BeginTerm(new Term(2), new LogIndex(10));
+        Assert.Null(sessions.PendingFenceChange(Broker(1)));
     }
 
     [Fact]
@@ -36,18 +36,18 @@ public sealed class ControlTests
     {
         var sessions = Sessions();
         var fenced = Broker(1) with { IsFenced = true };
-        Assert.Null(sessions.DueFence(fenced));
+        Assert.Null(sessions.PendingFenceChange(fenced));
 
-        Assert.True(sessions.Heard(new(1), Beat(applied: 9)));
-        Assert.Null(sessions.DueFence(fenced));
-        Assert.True(sessions.Heard(new(1), Beat(applied: 10)));
-        Assert.False(sessions.DueFence(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 9)));
+        Assert.Null(sessions.PendingFenceChange(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 10)));
+        Assert.False(sessions.PendingFenceChange(fenced));
 
         sessions.Registered(new(1), Uuid(1), new LogIndex(20));
-        Assert.True(sessions.Heard(new(1), Beat(applied: 19)));
-        Assert.Null(sessions.DueFence(fenced));
-        Assert.True(sessions.Heard(new(1), Beat(applied: 20)));
-        Assert.False(sessions.DueFence(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 19)));
+        Assert.Null(sessions.PendingFenceChange(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 20)));
+        Assert.False(sessions.PendingFenceChange(fenced));
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class ControlTests
         sessions.Registered(new(1), Uuid(1), new LogIndex(10));
         Assert.False(sessions.MayRegister(new(1), Uuid(2)));
 
-        Assert.True(sessions.Heard(new(1), Beat(applied: 10) with { IsStopping = true }));
-        Assert.True(sessions.DueFence(Broker(1)));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 10) with { IsStopping = true }));
+        Assert.True(sessions.PendingFenceChange(Broker(1)));
         Assert.True(sessions.MayRegister(new(1), Uuid(2)));
     }
 
@@ -68,13 +68,13 @@ public sealed class ControlTests
         var sessions = Sessions();
         var fenced = Broker(1) with { IsFenced = true };
 
-        Assert.True(sessions.Heard(new(1), Beat(applied: 10) with { IsStopping = true }));
-        Assert.True(sessions.Heard(new(1), Beat(applied: 10)));
-        Assert.Null(sessions.DueFence(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 10) with { IsStopping = true }));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 10)));
+        Assert.Null(sessions.PendingFenceChange(fenced));
 
         sessions.Registered(new(1), Uuid(2), new LogIndex(10));
-        Assert.True(sessions.Heard(new(1), Beat(applied: 10) with { Incarnation = Uuid(2) }));
-        Assert.False(sessions.DueFence(fenced));
+        Assert.True(sessions.RecordHeartbeat(new(1), Beat(applied: 10) with { Incarnation = Uuid(2) }));
+        Assert.False(sessions.PendingFenceChange(fenced));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ControlTests
         Assert.True(sessions.MayRegister(new(1), Uuid(2)));
 
         sessions.Registered(new(1), Uuid(2), new LogIndex(11));
-        Assert.False(sessions.Heard(new(1), Beat(applied: 10)));
+        Assert.False(sessions.RecordHeartbeat(new(1), Beat(applied: 10)));
     }
 
     [Fact]
@@ -214,23 +214,23 @@ public sealed class ControlTests
         int Said() => log.Lines.Count(line => line.Contains("the clocks of brokers 2 and 3 differ by 80 s", StringComparison.Ordinal));
 
         Beat(seconds: 20, ahead: 40, behind: -40);
-        Assert.Equal((1, TimeSpan.FromSeconds(80)), (Said(), clocks.Difference));
+        Assert.Equal((1, TimeSpan.FromSeconds(80)), (Said(), clocks.Skew));
         Beat(seconds: 20, ahead: 0, behind: 0);
-        Assert.Equal((1, TimeSpan.Zero), (Said(), clocks.Difference));
+        Assert.Equal((1, TimeSpan.Zero), (Said(), clocks.Skew));
         Beat(seconds: 20, ahead: 40, behind: -40);
         Assert.Equal(2, Said());
 
         // Nobody is heard by a broker that is not the controller any more.
         _time.Advance(Timeout * 2);
-        Assert.Equal(TimeSpan.Zero, clocks.Difference);
+        Assert.Equal(TimeSpan.Zero, clocks.Skew);
 
         void Beat(int seconds, int ahead, int behind)
         {
             for (var i = 0; i < seconds; i++)
             {
-                clocks.Heard(new(1), _time.GetUtcNow());
-                clocks.Heard(new(2), _time.GetUtcNow().AddSeconds(ahead));
-                clocks.Heard(new(3), _time.GetUtcNow().AddSeconds(behind));
+                clocks.RecordClock(new(1), _time.GetUtcNow());
+                clocks.RecordClock(new(2), _time.GetUtcNow().AddSeconds(ahead));
+                clocks.RecordClock(new(3), _time.GetUtcNow().AddSeconds(behind));
                 _time.Advance(TimeSpan.FromSeconds(1));
             }
         }
@@ -241,13 +241,13 @@ public sealed class ControlTests
     {
         using var log = new RecordedLog();
         var clocks = new BrokerClocks(_time, Timeout, log.CreateLogger("test"));
-        clocks.Heard(new(1), _time.GetUtcNow());
+        clocks.RecordClock(new(1), _time.GetUtcNow());
 
-        clocks.Heard(new(2), _time.GetUtcNow().AddMinutes(-5));
+        clocks.RecordClock(new(2), _time.GetUtcNow().AddMinutes(-5));
         _time.Advance(TimeSpan.FromMilliseconds(500));
-        clocks.Heard(new(2), _time.GetUtcNow());
+        clocks.RecordClock(new(2), _time.GetUtcNow());
         _time.Advance(Timeout);
-        clocks.Heard(new(2), _time.GetUtcNow());
+        clocks.RecordClock(new(2), _time.GetUtcNow());
 
         Assert.Empty(log.Lines);
     }
@@ -269,7 +269,7 @@ public sealed class ControlTests
     private BrokerSessions Sessions()
     {
         var sessions = new BrokerSessions(_time, Timeout);
-        sessions.Begin(new Term(1), new LogIndex(10));
+        sessions.BeginTerm(new Term(1), new LogIndex(10));
         return sessions;
     }
 

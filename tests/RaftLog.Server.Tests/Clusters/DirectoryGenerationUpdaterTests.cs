@@ -9,10 +9,10 @@ public sealed class DirectoryGenerationUpdaterTests
     public async Task A_broker_that_wrote_makes_its_directory_older_and_the_others_remember_that()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
-        var generationUpdater = cluster[1].Node.Ageing!;
+        var generationUpdater = cluster[1].Node.GenerationUpdater!;
         var before = DirectoryGeneration.Load(cluster.DiskOf(1)).Current;
 
-        var written = await generationUpdater.GrowAsync(written: -1, TestContext.Current.CancellationToken);
+        var written = await generationUpdater.AdvanceAsync(written: -1, TestContext.Current.CancellationToken);
 
         Assert.Equal(before + 1, DirectoryGeneration.Load(cluster.DiskOf(1)).Current);
         foreach (var other in new[] { 2, 3 })

@@ -22,7 +22,7 @@ public sealed class GrowthTests
 
         await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Count == 0);
         Assert.Equal(3, cluster[1].Member.Metadata.Status.Configuration.Voters.Count);
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.IsMoving && p.State.InSync.Length == 3));
+        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.HasTarget && p.State.InSync.Length == 3));
         await cluster.KillAsync(1);
         var controller = await cluster.ControllerAsync();
         var created = await cluster[controller].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);

@@ -267,7 +267,7 @@ public sealed class HealthTests
         Member[] all = [.. Enumerable.Range(1, voters).Select(id => new Member(new NodeId(id), id > inSyncMax ? WitnessId.Of(uuid) : uuid))];
         Member[] healthy = [.. all.Take(inSync), .. all.Where(static voter => voter.IsWitness).Take(present - inSync)];
 
-        Assert.Equal(survives, RestartCheck.Survives(RaftConfiguration.Create(all), healthy, presentMax, inSyncMax, inSyncMin));
+        Assert.Equal(survives, RestartCheck.ToleratesRestart(RaftConfiguration.Create(all), healthy, presentMax, inSyncMax, inSyncMin));
     }
 
     private static async Task RestartableAsync(TestCluster cluster, params int[] ids)

@@ -44,7 +44,7 @@ public sealed class LostLeadershipTests
         await cluster.CreateAsync("t", 1, 2, 3);
         var group = cluster.Image(1).TopicsByName["t"].GroupOf(0);
         Assert.True(cluster[1].Node.Partitions.TryGet(group, out var replica));
-        await TestCluster.EventuallyAsync(() => replica.Status.IsLeader && cluster[1].Node.Host.SleepingCount > 0);
+        await TestCluster.EventuallyAsync(() => replica.Status.IsLeader && cluster[1].Node.Host.QuiescedCount > 0);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
 
         await cluster.KillAsync(2);

@@ -57,7 +57,7 @@ public sealed class MetadataRecoveryTests
         await scene.AllSeedsVoteAsync(term);
         await scene.ElectUncleanAsync("orders");
         Assert.Equal(1, await scene.ProduceAsync("orders"));
-        await scene.PartitionAsync("orders", static partition => partition is { IsMoving: false, State.InSync.Length: 3 });
+        await scene.PartitionAsync("orders", static partition => partition is { HasTarget: false, State.InSync.Length: 3 });
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class MetadataRecoveryTests
         await scene.ProduceAsync("late");
         await cluster.DecideAsync(static m => m.DecideCreatePartitions([new NewPartitionsSpec { Topic = "grown", Count = 2, Assignments = [[7]] }], validateOnly: false));
         await cluster.DecideAsync(static m => m.DecideReassign([new("moved", 0, [7])], allowReplicationFactorChange: false));
-        await scene.PartitionAsync("moved", static partition => partition is { IsMoving: false, Leader.Value: 7 });
+        await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 7 });
         await scene.PartitionAsync("grown", static partition => partition.Leader.Value == 7);
         var (usedId, _) = await cluster[7].Member.Metadata.NextProducerIdAsync(Token);
         var featuresEpoch = cluster.Image(7).FeaturesEpoch;
@@ -92,7 +92,7 @@ public sealed class MetadataRecoveryTests
         Assert.True(cluster.Log.Says("does not list the topic of the folders late-0."));
         Assert.Contains(OldLog, scene.Quarantined(7));
         Assert.Contains(scene.Quarantined(7), static folder => folder.StartsWith("grown-1.", StringComparison.Ordinal));
-        await scene.PartitionAsync("moved", static partition => partition is { IsMoving: false, Leader.Value: 2 }); // the lost reassignment is undone
+        await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 2 }); // the lost reassignment is undone
         Assert.Equal(1, await scene.ProduceAsync("moved"));
         var (newId, error) = await cluster[1].Member.Metadata.NextProducerIdAsync(Token);
         Assert.Equal(ErrorCode.None, error);

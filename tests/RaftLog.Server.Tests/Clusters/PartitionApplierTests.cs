@@ -24,7 +24,7 @@ public sealed class PartitionApplierTests
         await applier.AppliedAsync();
         Assert.Equal((1, 0, 0L), (heardOf, broker.Host.Partitions.Count(), applier.AppliedIndex.Value));
 
-        applier.CurrentFrom(new LogIndex(8));
+        applier.SetRegistrationIndex(new LogIndex(8));
         await applier.AppliedAsync();
         Assert.Empty(broker.Host.Partitions);
 

@@ -60,7 +60,7 @@ public sealed class RollbackTests
     }
 
     private static bool IsAt(TestCluster cluster, int observer, TopicPartition name, params int[] brokers) =>
-        cluster.Image(observer).TopicsByName[name.Topic].Partitions[name.Partition] is { IsMoving: false } partition
+        cluster.Image(observer).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
         && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
         && brokers.Contains(partition.Leader.Value);
 

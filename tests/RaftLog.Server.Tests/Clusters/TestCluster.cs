@@ -43,8 +43,8 @@ internal sealed class TestCluster : IAsyncDisposable
     private SessionOptions Sessions => new()
     {
         Timeout = TimeSpan.FromSeconds(IsSteady ? 60 : 1.5),
-        BeatInterval = TimeSpan.FromMilliseconds(100),
-        DuplicatePatience = TimeSpan.FromSeconds(3),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(100),
+        DuplicateRegistrationTimeout = TimeSpan.FromSeconds(3),
     };
 
     internal IEnumerable<BrokerServer> Brokers => _brokers.OrderBy(b => b.Key).Select(b => b.Value);

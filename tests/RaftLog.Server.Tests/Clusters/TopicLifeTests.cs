@@ -23,7 +23,7 @@ public sealed class TopicLifeTests
         var created = await metadata.DecideAsync(m => m.DecideCreateTopics([stuck], validateOnly: false), TestContext.Current.CancellationToken);
         Assert.Equal(ErrorCode.None, created[0].Error);
 
-        var stuckIsLed = metadata.LedAsync(before, ["stuck"], ControllerTimeouts.ForLeaders);
+        var stuckIsLed = metadata.WaitForLeadersAsync(before, ["stuck"], ControllerTimeouts.LeaderWaitMax);
         using var client = await RawClient.ConnectAsync(cluster[controller].KafkaEndpoints[0]);
         await client.CreateTopicAsync("orders");
         await client.AskAsync<CreatePartitionsRequest, CreatePartitionsResponse>(

@@ -111,7 +111,7 @@ public sealed class UncleanElectionTests
     [Fact]
     public async Task A_broker_of_an_older_release_is_named_in_the_answer()
     {
-        await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.SurvivorsLevel - 1 };
+        await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.CreateAsync(Orders.Topic, 1, 3);
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
@@ -125,7 +125,7 @@ public sealed class UncleanElectionTests
 
     private static async Task<TestCluster> WithRecordsAsync(int count)
     {
-        var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.SurvivorsLevel };
+        var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel };
         await cluster.StartAllAsync(1, 2, 3);
         await cluster.StartAllAsync(7, 8);
         await cluster.CreateAsync(Orders.Topic, 1, 7, 8);
@@ -140,7 +140,7 @@ public sealed class UncleanElectionTests
     {
         var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], true));
         Assert.Equal(ErrorCode.None, moved[0].Error);
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { IsMoving: false } partition
+        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
             && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers));
     }
 
@@ -185,7 +185,7 @@ public sealed class UncleanElectionTests
 
     private static async Task WholeAsync(TestCluster cluster, int records)
     {
-        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName["orders"].Partitions[0] is { IsMoving: false, State.InSync.Length: 3 });
+        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName["orders"].Partitions[0] is { HasTarget: false, State.InSync.Length: 3 });
         await TestCluster.EventuallyAsync(() => new[] { 1, 7, 8 }.All(id =>
             cluster[id].Node.Host.TryGet(Orders, out var replica) && replica.Status.HighWatermark.Value == records && !replica.IsRefilling));
     }

@@ -124,9 +124,9 @@ public sealed class WitnessTests
     {
         if (!image.TryGetTopic(name, out var topic)) return false;
         var partition = topic.Partitions[0];
-        return !partition.IsMoving && !partition.LacksWitness && partition.State.IsReported && partition.Consists(partition.Assignment)
+        return !partition.HasTarget && !partition.LacksWitness && partition.State.IsReported && partition.HasExactVoters(partition.Assignment)
             && partition.State.InSync.Length == partition.Replicas.Length
-            && partition.Assignment.All(image.IsInUse);
+            && partition.Assignment.All(image.IsReplicaLive);
     }
 
     /// <summary>Writes until it is acknowledged by all, so perhaps more than once.</summary>

@@ -110,7 +110,7 @@ public class ConfigurationSourcesTests
         Assert.Equal(("127.0.0.1", 9191), (PeerListener.AddressOf(first), PeerListener.PortOf(first)));
         Assert.Equal(("127.0.0.1", 9193), (PeerListener.AddressOf(third), PeerListener.PortOf(third)));
         Assert.Equal(new PeerEndpoint("127.0.0.1", 9193), PeerListener.AdvertisedOf(third, boundPort: 9193));
-        Assert.False(PeerListener.IsAlone(first));
+        Assert.False(PeerListener.IsStandalone(first));
     }
 
     [Fact]
@@ -118,12 +118,12 @@ public class ConfigurationSourcesTests
     {
         var options = Load.All("cluster: { seeds: 1@127.0.0.1:9191 }", [], ["node.id=4", "cluster.listener.port=0"]).Options;
 
-        Assert.False(PeerListener.IsAlone(options));
+        Assert.False(PeerListener.IsStandalone(options));
         Assert.Null(PeerListener.OwnSeed(options));
         var peer = PeerListener.AdvertisedOf(options, boundPort: 55555);
         Assert.Equal(("127.0.0.1", 55555), (peer.Host, peer.Port));
-        Assert.True(PeerListener.IsAlone(new BrokerOptions()));
-        Assert.True(PeerListener.IsAlone(Load.Yaml("cluster: { seeds: 1@127.0.0.1:9191 }").Options));
+        Assert.True(PeerListener.IsStandalone(new BrokerOptions()));
+        Assert.True(PeerListener.IsStandalone(Load.Yaml("cluster: { seeds: 1@127.0.0.1:9191 }").Options));
     }
 
     [Theory]

@@ -39,7 +39,7 @@ public class KafkaVariablesTests
             """);
 
         Assert.Equal(["PLAINTEXT_HOST 0.0.0.0:9092 localhost:9092", "PLAINTEXT 0.0.0.0:19092 broker:19092"], Listeners(read));
-        Assert.True(PeerListener.IsAlone(read.Options));
+        Assert.True(PeerListener.IsStandalone(read.Options));
         Assert.Equal(("/tmp/kraft-combined-logs", "4L6g3nShT-eMCtK--X86sw"), (read.Options.Node.DataDir, read.Options.Cluster.Id));
         Assert.Equal("0", read.Options.Groups["group.initial.rebalance.delay.ms"]);
         Assert.Equal("1", read.Options.Transactions["transaction.state.log.replication.factor"]);
@@ -109,7 +109,7 @@ public class KafkaVariablesTests
             """);
 
         Assert.Equal([$"PLAINTEXT 0.0.0.0:9092 {Dns.GetHostName()}:9092"], Listeners(read));
-        Assert.Equal((0, isAlone, false), (read.Options.Node.Id, PeerListener.IsAlone(read.Options), read.Options.AutoCreateTopics));
+        Assert.Equal((0, isAlone, false), (read.Options.Node.Id, PeerListener.IsStandalone(read.Options), read.Options.AutoCreateTopics));
         Assert.Equal("abcdefghijklmnopqrstug", read.Options.Cluster.Id);
         Assert.Equal(["these variables are ignored: KAFKA_ENABLE_KRAFT, KAFKA_NODE_ID"], read.Warnings);
     }

@@ -99,7 +99,7 @@ public sealed class KafkaVolumesTests : IDisposable
     }
 
     private BrokerConfiguration Judge(string dataDir) =>
-        new KafkaVolumes(_root.FullName).Judge(new BrokerConfiguration(new BrokerOptions { Node = { DataDir = dataDir } }, []));
+        new KafkaVolumes(_root.FullName).Validate(new BrokerConfiguration(new BrokerOptions { Node = { DataDir = dataDir } }, []));
 
     private void Mount(string folder) => Write("/proc/self/mountinfo", $"""
         610 520 0:52 / / rw,relatime - overlay overlay rw

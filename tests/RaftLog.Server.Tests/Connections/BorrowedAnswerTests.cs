@@ -84,7 +84,7 @@ public sealed class BorrowedAnswerTests
             context.Respond(response, this);
         }
 
-        public IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error) => null;
+        public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => null;
 
         public void WriteTo(IBufferWriter<byte> output) => Assert.IsType<GatheringWriter>(output).WriteReference(_records);
 

@@ -149,7 +149,7 @@ public sealed class LoginTests
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
-        for (var i = 0; i < new ConnectionOptions().LoginRequestsMax; i++) await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+        for (var i = 0; i < new ConnectionOptions().UnauthenticatedRequestsMax; i++) await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
         await client.SendAsync(new ApiVersionsRequest(), 0);
 

@@ -107,7 +107,7 @@ public sealed class WithdrawnCertificateTests : IDisposable
         using var old = X509Certificate2.CreateFromPem(_ours.Issue("old", until: -1).Certificate);
         var authorities = new TrustedAuthorities(_ca, CertificateReader.ReadPem(_ca), null);
 
-        Assert.Null(authorities.ProblemWithOpen([old.RawData]));
+        Assert.Null(authorities.Revalidate([old.RawData]));
     }
 
     [Theory]

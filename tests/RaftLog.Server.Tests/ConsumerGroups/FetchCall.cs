@@ -16,7 +16,7 @@ internal sealed class FetchCall(string group) : GroupCall
     internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
         machine.DecideOffsetFetch(new GroupCaller(this, 8, "", ""), new OffsetFetchRequest.Group { GroupId = group, Topics = null }, requireStable: true);
 
-    internal override void Answer(object response) => _answer.TrySetResult((OffsetFetchResponse.Group)response);
+    internal override void Respond(object response) => _answer.TrySetResult((OffsetFetchResponse.Group)response);
 
     internal override void Fail(ErrorCode error) => _answer.TrySetResult(new OffsetFetchResponse.Group { GroupId = group, ErrorCode = error });
 }

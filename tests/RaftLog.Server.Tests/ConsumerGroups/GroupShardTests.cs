@@ -128,7 +128,7 @@ public sealed class GroupShardTests
         broker.Host.Cleaner.Options = new CleanerOptions();
         await TestCluster.EventuallyAsync(() =>
         {
-            broker.Host.Cleaner.LookNow();
+            broker.Host.Cleaner.CheckNow();
             return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End) >= tombstonesEnd;
         });
         work.LetGo();

@@ -185,7 +185,7 @@ public sealed class OffsetTransactionsTests : IDisposable
             new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new() { CommittedOffset = position }] }] },
             now);
 
-        internal override void Answer(object response) => Error ??= ((OffsetCommitResponse)response).Topics[0].Partitions[0].ErrorCode;
+        internal override void Respond(object response) => Error ??= ((OffsetCommitResponse)response).Topics[0].Partitions[0].ErrorCode;
 
         internal override void Fail(ErrorCode error) => Error ??= error;
     }

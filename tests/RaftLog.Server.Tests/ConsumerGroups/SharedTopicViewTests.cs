@@ -18,7 +18,7 @@ public sealed class SharedTopicViewTests
         Assert.Same(before, views.Of(broker.Cluster.Image));
 
         var rule = new StandardAcl("User:anna", AclResource.Topic, AclPattern.Literal, "t", "*", AclOperation.Read, AclPermission.Allow);
-        await broker.Cluster.DecideAsync(machine => machine.DecideCreateRules([rule]), TestContext.Current.CancellationToken);
+        await broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), TestContext.Current.CancellationToken);
 
         Assert.NotSame(before, views.Of(broker.Cluster.Image));
     }

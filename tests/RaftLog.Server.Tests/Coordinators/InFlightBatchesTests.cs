@@ -11,36 +11,36 @@ public sealed class InFlightBatchesTests
     {
         var (first, second, third) = (Added(), Added(), Added());
 
-        Assert.True(_inFlight.Answered(second));
+        Assert.True(_inFlight.MarkCompleted(second));
         Assert.False(_inFlight.TryTakeOldest(out _));
-        Assert.True(_inFlight.Answered(first));
+        Assert.True(_inFlight.MarkCompleted(first));
         Assert.Equal([first, second], TakeAll());
         Assert.Same(third, _inFlight.Newest);
         Assert.Equal(third.Bytes, _inFlight.Bytes);
-        Assert.True(_inFlight.Answered(third));
+        Assert.True(_inFlight.MarkCompleted(third));
         Assert.Equal([third], TakeAll());
         Assert.Null(_inFlight.Newest);
         Assert.Equal(0, _inFlight.Bytes);
-        Assert.True(_inFlight.AllAnswered);
+        Assert.True(_inFlight.AllCompleted);
     }
 
     [Fact]
     public void A_batch_of_an_earlier_life_is_counted_and_belongs_to_nobody()
     {
         var (first, second) = (Added(), Added());
-        _inFlight.Forget();
+        _inFlight.Reset();
 
         Assert.Empty(_inFlight.All);
         Assert.Equal(0, _inFlight.Bytes);
-        Assert.False(_inFlight.AllAnswered);
+        Assert.False(_inFlight.AllCompleted);
         var next = Added();
-        Assert.False(_inFlight.Answered(second));
-        Assert.False(_inFlight.Answered(first));
-        Assert.False(_inFlight.AllAnswered);
+        Assert.False(_inFlight.MarkCompleted(second));
+        Assert.False(_inFlight.MarkCompleted(first));
+        Assert.False(_inFlight.AllCompleted);
         Assert.Empty(TakeAll());
-        Assert.True(_inFlight.Answered(next));
+        Assert.True(_inFlight.MarkCompleted(next));
         Assert.Equal([next], TakeAll());
-        Assert.True(_inFlight.AllAnswered);
+        Assert.True(_inFlight.AllCompleted);
     }
 
     private AppendBatch Added()

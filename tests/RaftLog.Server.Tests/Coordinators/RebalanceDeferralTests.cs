@@ -47,7 +47,7 @@ public sealed class RebalanceDeferralTests : IDisposable
     {
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, new GroupCaller(this, 5, "", ""), now);
 
-        internal override void Answer(object response)
+        internal override void Respond(object response)
         {
             // The test observes the partition, not the responses.
         }

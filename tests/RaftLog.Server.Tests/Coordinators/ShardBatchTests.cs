@@ -28,7 +28,7 @@ public sealed class ShardBatchTests
             for (var i = 0; i < records; i++) shard.Append([1], new byte[200_000], now.UnixMs);
         }
 
-        internal override void Answer(object response) => Assert.Fail("The call registers no response.");
+        internal override void Respond(object response) => Assert.Fail("The call registers no response.");
 
         internal override void Fail(ErrorCode error) => Assert.Fail($"The call failed with {error}.");
     }

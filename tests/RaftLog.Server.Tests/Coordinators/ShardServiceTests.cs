@@ -12,23 +12,23 @@ public sealed class ShardServiceTests : IDisposable
     {
         _bench.BecomeLeader();
 
-        var service = _bench.Shard.ServiceAsync();
+        var service = _bench.Shard.WaitForLoadAsync();
         Assert.False(service.IsCompleted);
         _bench.FlushAll();
 
         Assert.True(service.IsCompletedSuccessfully);
         Assert.Equal(ShardState.Active, _bench.Shard.State);
-        Assert.True(_bench.Shard.ServiceAsync().IsCompleted);
+        Assert.True(_bench.Shard.WaitForLoadAsync().IsCompleted);
     }
 
     [Fact]
     public void Nobody_waits_for_a_broker_that_does_not_lead_or_that_stops()
     {
         Assert.False(_bench.Partition.Status.IsLeader);
-        Assert.True(_bench.Shard.ServiceAsync().IsCompleted);
+        Assert.True(_bench.Shard.WaitForLoadAsync().IsCompleted);
 
         _bench.BecomeLeader();
-        var service = _bench.Shard.ServiceAsync();
+        var service = _bench.Shard.WaitForLoadAsync();
         Assert.False(service.IsCompleted);
         _bench.Shard.Detach();
         Assert.True(service.IsCompleted);

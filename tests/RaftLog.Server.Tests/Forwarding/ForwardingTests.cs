@@ -36,7 +36,7 @@ public sealed class ForwardingTests
     [MemberData(nameof(Forwarded))]
     public async Task Each_version_is_answered_as_the_controller_answers_it(ApiKey api, short version)
     {
-        using var controller = new AdminBench { HasRules = true };
+        using var controller = new AdminBench { HasAcls = true };
         using var broker = Behind(controller);
         await controller.CreateAsync(AdminRequests.Topic("orders"));
         await controller.RegisterAsync(2);
@@ -134,7 +134,7 @@ public sealed class ForwardingTests
             new RequestHeader { RequestApiKey = ApiKey.CreateTopics, RequestApiVersion = 7 },
             AdminRequests.Create(AdminRequests.Topic("orders")));
 
-        var refusal = await Assert.ThrowsAsync<MetadataUnavailableException>(() => Receiver(controller).AnswerAsync(Peer, call, TestContext.Current.CancellationToken).AsTask());
+        var refusal = await Assert.ThrowsAsync<MetadataUnavailableException>(() => Receiver(controller).HandleAsync(Peer, call, TestContext.Current.CancellationToken).AsTask());
 
         Assert.Equal(ErrorCode.NotController, refusal.Error);
     }
@@ -199,15 +199,15 @@ public sealed class ForwardingTests
         for (var length = 0; length < whole.Length; length++)
         {
             var cut = whole[..length];
-            await Assert.ThrowsAsync<InvalidDataException>(() => receiver.AnswerAsync(Peer, cut, TestContext.Current.CancellationToken).AsTask());
+            await Assert.ThrowsAsync<InvalidDataException>(() => receiver.HandleAsync(Peer, cut, TestContext.Current.CancellationToken).AsTask());
         }
 
         var local = ForwardedRequest.Write(
             client, new RequestHeader { RequestApiKey = ApiKey.DescribeConfigs, RequestApiVersion = 4 }, AdminRequests.DescribeConfigs(2, "orders"));
-        await Assert.ThrowsAsync<NotSupportedException>(() => receiver.AnswerAsync(Peer, local, TestContext.Current.CancellationToken).AsTask());
+        await Assert.ThrowsAsync<NotSupportedException>(() => receiver.HandleAsync(Peer, local, TestContext.Current.CancellationToken).AsTask());
         var later = whole.ToArray();
         later[0] = 2;
-        await Assert.ThrowsAsync<InvalidDataException>(() => receiver.AnswerAsync(Peer, later, TestContext.Current.CancellationToken).AsTask());
+        await Assert.ThrowsAsync<InvalidDataException>(() => receiver.HandleAsync(Peer, later, TestContext.Current.CancellationToken).AsTask());
     }
 
     private static ForwardedRequests Receiver(AdminBench controller) => new(new ApiTable(controller.Rows), controller.Time);
@@ -216,7 +216,7 @@ public sealed class ForwardingTests
     {
         var broker = new AdminBench();
         broker.Cluster.Controller = new NodeId(9);
-        broker.Cluster.RemoteController = Receiver(controller).AnswerAsync;
+        broker.Cluster.RemoteController = Receiver(controller).HandleAsync;
         return broker;
     }
 }

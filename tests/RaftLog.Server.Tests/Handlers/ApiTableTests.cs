@@ -160,6 +160,6 @@ public sealed class ApiTableTests
     {
         public void Handle(RequestContext context, IWireMessage request) => throw new InvalidOperationException("Broken on purpose.");
 
-        public IWireMessage? Refuse(RequestContext context, IWireMessage request, ErrorCode error) => handler.Refuse(context, request, error);
+        public IWireMessage? BuildErrorResponse(RequestContext context, IWireMessage request, ErrorCode error) => handler.BuildErrorResponse(context, request, error);
     }
 }

@@ -161,16 +161,16 @@ public sealed class FetchTests
         var status = broker.PartitionOf("t").Status;
         var target = new FetchTarget(new FetchQuery("t", Guid.Empty, 0, -1, 3, -1, 1000));
         target.Begin(ErrorCode.None, status);
-        target.Told();
+        target.MarkSent();
 
         // As after a restart: what the replica knows to be committed is less than what was told.
         target.Begin(ErrorCode.None, status with { CanServe = false, HighWatermark = new Offset(1), LastStableOffset = new Offset(1) });
-        Assert.False(target.HasNews);
+        Assert.False(target.HasChanges);
         Assert.Equal((-1L, -1L, -1L), Told(broker, target));
-        target.Told();
+        target.MarkSent();
 
         target.Begin(ErrorCode.None, status);
-        Assert.True(target.HasNews);
+        Assert.True(target.HasChanges);
         Assert.Equal((3L, 3L, 0L), Told(broker, target));
     }
 

@@ -321,11 +321,11 @@ public sealed class GroupTests
     /// <summary>Refuses everything about one kind of resource, or one resource.</summary>
     private sealed class Denies(AclResource resource, string? name = null) : IAuthorizer
     {
-        public bool HasRules => true;
+        public bool HasAcls => true;
 
-        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource asked, string askedName, OnDenial onRefusal) =>
+        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource asked, string askedName, OnDenial onDenial) =>
             asked != resource || (name is not null && askedName != name);
 
-        public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource asked) => asked != resource;
+        public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource asked) => asked != resource;
     }
 }

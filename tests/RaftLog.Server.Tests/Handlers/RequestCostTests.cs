@@ -131,7 +131,7 @@ public sealed class RequestCostTests
         var broker = await TestBroker.StartAsync(new TestBrokerOptions
         {
             Connections = new() { RequestElementsMax = ElementsMax },
-            Authorizer = new AclAuthorizer(static () => Coordination.Metadata.MetadataImage.Empty.AccessRules, isAuthorized ? ["User:ANONYMOUS"] : []),
+            Authorizer = new AclAuthorizer(static () => Coordination.Metadata.MetadataImage.Empty.Acls, isAuthorized ? ["User:ANONYMOUS"] : []),
             Configs = new()
             {
                 ["auto.create.topics.enable"] = "false",

@@ -75,7 +75,7 @@ public class KafkaNamesTests
     [Fact]
     public async Task Of_too_many_groups_those_furthest_behind_have_series_under_both_names()
     {
-        var level = Enumerable.Range(0, GroupMetrics.GroupsShownMax).Select(static i => new GroupSample($"a-{i:D4}", default, "Empty", 0, [new("orders", 0, 42)]));
+        var level = Enumerable.Range(0, GroupMetrics.GroupSeriesMax).Select(static i => new GroupSample($"a-{i:D4}", default, "Empty", 0, [new("orders", 0, 42)]));
         GroupSample behind = new("z", default, "Empty", 0, [new("orders", 0, 2)]), unset = new("a", default, "Empty", 0, [new("orders", 0, -1)]);
 
         var series = await new Broker { Groups = [.. level, behind, unset] }.ScrapeAsync("raftlog_group");

@@ -70,7 +70,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     public void What_is_written_early_when_a_stop_begins_is_held_back_again_until_it_ends()
     {
         for (var i = 0; i < 3; i++) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
-        _lines.WriteHeld();
+        _lines.FlushSuppressed();
         for (var i = 0; i < 5; i++) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
 
         Assert.Equal(["127.0.0.1:1 may not read a", "127.0.0.1:1 may not read a (2 more times within 1s)"], Written);

@@ -136,14 +136,14 @@ public sealed class AdminAccessTests : IDisposable
         var token = new ScraperToken(path, bench.Time, bench.Log.CreateLogger("admin"));
         File.WriteAllText(path, "short");
         bench.Time.Advance(ScraperToken.CheckInterval);
-        Assert.True(token.Is(Token));
+        Assert.True(token.Matches(Token));
         Assert.True(bench.Log.Says("needs a token of at least 16 characters"));
 
         File.WriteAllText(path, "another-token-of-some-length\n");
         bench.Time.Advance(ScraperToken.CheckInterval);
 
-        Assert.False(token.Is(Token));
-        Assert.True(token.Is("another-token-of-some-length"));
+        Assert.False(token.Matches(Token));
+        Assert.True(token.Matches("another-token-of-some-length"));
     }
 
     [Theory]
@@ -165,7 +165,7 @@ public sealed class AdminAccessTests : IDisposable
         var configuration = Load.All($"admin: {{ {admin} }}", []);
 
         Assert.Empty(configuration.Lines());
-        Assert.Equal(isAsked, AdminChecks.WantsLogins(configuration.Options.Admin));
+        Assert.Equal(isAsked, AdminChecks.EndpointRequiresAuthentication(configuration.Options.Admin));
     }
 
     [Fact]

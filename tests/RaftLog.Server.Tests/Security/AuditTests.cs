@@ -108,8 +108,8 @@ public sealed class AuditTests
         for (var i = 0; i < 100; i++)
         {
             var client = new Server.Connections.ClientIdentity("external", bench.Client.Address);
-            client.NoteId($"client-{i}");
-            audit.LoginFailed(client, null, "it wants a mechanism that is not offered");
+            client.RecordClientId($"client-{i}");
+            audit.AuthenticationFailed(client, null, "it wants a mechanism that is not offered");
         }
 
         Assert.Single(Audited(bench.Log));
@@ -269,8 +269,8 @@ public sealed class AuditTests
     private static void Answer(AuditTrail audit, LoginBench bench, IWireMessage request, IWireMessage response)
     {
         var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
-        audit.Watch(context, request);
-        context.Answered?.Invoke(response);
+        audit.AuditOnResponse(context, request);
+        context.Completed?.Invoke(response);
     }
 
     private static List<string> Audited(RecordedLog log) => [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];

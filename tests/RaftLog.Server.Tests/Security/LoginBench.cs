@@ -55,12 +55,12 @@ internal sealed class LoginBench : IDisposable
         Assert.Equal(ErrorCode.None, Assert.Single(results).Error);
     }
 
-    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) => login.AnswerAsync(Encoding.UTF8.GetBytes(token));
+    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) => login.AuthenticateAsync(Encoding.UTF8.GetBytes(token));
 
     /// <summary>A whole login by SCRAM-SHA-256, from the handshake on.</summary>
     internal static async Task<SaslTokenResponse> LogInAsync(SaslAuthenticator login, string user, string password)
     {
-        Assert.Equal((ErrorCode.None, false), login.Choose(Sha256, 1));
+        Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
         var client = new ScramClient(System.Security.Cryptography.HashAlgorithmName.SHA256, user, password);
         var challenge = await SayAsync(login, client.First);
         return challenge.Error == ErrorCode.None ? await SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token))) : challenge;

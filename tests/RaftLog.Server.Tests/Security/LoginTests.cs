@@ -20,12 +20,12 @@ public sealed class LoginTests : IDisposable
         await _bench.SetAsync("alice", "secret");
         var login = _bench.NewLogin();
 
-        Assert.NotNull(login.Judge(ApiKey.Metadata));
-        Assert.All([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.Null(login.Judge(api)));
+        Assert.NotNull(login.CheckRequest(ApiKey.Metadata));
+        Assert.All([ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.Null(login.CheckRequest(api)));
         Assert.Equal(ClientIdentity.Anonymous, _bench.Client.Principal);
         await LogInAsync(login, "alice", "secret");
 
-        Assert.Null(login.Judge(ApiKey.Metadata));
+        Assert.Null(login.CheckRequest(ApiKey.Metadata));
         Assert.Equal("User:alice", _bench.Client.Principal);
     }
 
@@ -42,7 +42,7 @@ public sealed class LoginTests : IDisposable
         Assert.Equal((ErrorCode.SaslAuthenticationFailed, true), (answer.Error, answer.Ends));
         Assert.Equal("Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256", answer.Message);
         Assert.Empty(answer.Token);
-        Assert.All([ApiKey.Metadata, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.NotNull(login.Judge(api)));
+        Assert.All([ApiKey.Metadata, ApiKey.ApiVersions, ApiKey.SaslHandshake, ApiKey.SaslAuthenticate], api => Assert.NotNull(login.CheckRequest(api)));
         Assert.Equal(ClientIdentity.Anonymous, _bench.Client.Principal);
     }
 
@@ -54,7 +54,7 @@ public sealed class LoginTests : IDisposable
         var answer = await SayAsync(login, "\0admin\0first-secret");
 
         Assert.Equal((ErrorCode.IllegalSaslState, true), (answer.Error, answer.Ends));
-        Assert.False(login.IsLoggedIn);
+        Assert.False(login.IsAuthenticated);
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public sealed class LoginTests : IDisposable
     {
         var login = _bench.NewLogin();
 
-        Assert.Equal((ErrorCode.None, false), login.Choose(Sha256, 1));
-        Assert.Equal((ErrorCode.IllegalSaslState, true), login.Choose(Plain, 1));
-        Assert.NotNull(login.Judge(ApiKey.SaslAuthenticate));
+        Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
+        Assert.Equal((ErrorCode.IllegalSaslState, true), login.SelectMechanism(Plain, 1));
+        Assert.NotNull(login.CheckRequest(ApiKey.SaslAuthenticate));
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class LoginTests : IDisposable
     [InlineData("")]
     public void A_mechanism_that_is_not_offered_ends_the_login(string mechanism)
     {
-        Assert.Equal((ErrorCode.UnsupportedSaslMechanism, true), _bench.NewLogin().Choose(mechanism, 1));
+        Assert.Equal((ErrorCode.UnsupportedSaslMechanism, true), _bench.NewLogin().SelectMechanism(mechanism, 1));
     }
 
     [Fact]
@@ -83,11 +83,11 @@ public sealed class LoginTests : IDisposable
         var login = _bench.NewLogin();
         await LogInAsync(login, "alice", "secret");
 
-        Assert.Equal((ErrorCode.IllegalSaslState, false), login.Choose(Sha256, 1));
+        Assert.Equal((ErrorCode.IllegalSaslState, false), login.SelectMechanism(Sha256, 1));
         var token = await SayAsync(login, "n,,n=alice,r=abc");
 
         Assert.Equal((ErrorCode.IllegalSaslState, false), (token.Error, token.Ends));
-        Assert.Null(login.Judge(ApiKey.Metadata));
+        Assert.Null(login.CheckRequest(ApiKey.Metadata));
     }
 
     [Fact]
@@ -98,10 +98,10 @@ public sealed class LoginTests : IDisposable
         Assert.Equal(600_000, (await LogInAsync(login, "alice", "secret")).SessionLifetimeMs);
 
         _bench.Time.Advance(TimeSpan.FromMinutes(9));
-        Assert.Equal((ErrorCode.None, false), login.Choose(Sha256, 1));
-        Assert.Null(login.Judge(ApiKey.Produce)); // sent before the client heard of the new login
+        Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
+        Assert.Null(login.CheckRequest(ApiKey.Produce)); // sent before the client heard of the new login
         _bench.Time.Advance(TimeSpan.FromMinutes(2));
-        Assert.NotNull(login.Judge(ApiKey.Produce));
+        Assert.NotNull(login.CheckRequest(ApiKey.Produce));
     }
 
     [Fact]
@@ -111,11 +111,11 @@ public sealed class LoginTests : IDisposable
         var login = _bench.NewLogin(TimeSpan.FromMinutes(10));
         await LogInAsync(login, "alice", "secret");
         _bench.Time.Advance(TimeSpan.FromMinutes(11));
-        Assert.NotNull(login.Judge(ApiKey.Produce));
+        Assert.NotNull(login.CheckRequest(ApiKey.Produce));
 
         Assert.Equal(ErrorCode.None, (await LogInAsync(login, "alice", "secret")).Error);
 
-        Assert.Null(login.Judge(ApiKey.Produce));
+        Assert.Null(login.CheckRequest(ApiKey.Produce));
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class LoginTests : IDisposable
 
         Assert.Equal("Authentication failed during re-authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256", withOld.Message);
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, withoutUser.Error);
-        Assert.NotNull(login.Judge(ApiKey.Produce));
+        Assert.NotNull(login.CheckRequest(ApiKey.Produce));
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class LoginTests : IDisposable
         await LogInAsync(other, "alice", "secret");
 
         var asBob = await LogInAsync(login, "bob", "secret");
-        Assert.Equal((ErrorCode.None, false), other.Choose(Plain, 1));
+        Assert.Equal((ErrorCode.None, false), other.SelectMechanism(Plain, 1));
         var byPlain = await SayAsync(other, "\0alice\0secret");
 
         Assert.Equal("Cannot change principals during re-authentication from User.alice: User.bob", asBob.Message);
@@ -164,11 +164,11 @@ public sealed class LoginTests : IDisposable
         for (var i = 0; i < Server.Security.Logins.AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
         var right = SayAsync(login, "\0alice\0secret");
 
         Assert.False(right.IsCompleted);
-        Assert.False(login.IsLoggedIn);
+        Assert.False(login.IsAuthenticated);
         _bench.Time.Advance(TimeSpan.FromMilliseconds(100));
         Assert.Equal(ErrorCode.None, (await right).Error);
 
@@ -182,11 +182,11 @@ public sealed class LoginTests : IDisposable
         await _bench.SetAsync("alice", "secret");
         _bench.ClientGone = new CancellationToken(canceled: true);
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => SayAsync(login, "\0alice\0wrong"));
 
-        Assert.False(login.IsLoggedIn);
+        Assert.False(login.IsAuthenticated);
         Assert.False(_bench.Log.Says("Authentication failed"));
     }
 
@@ -211,7 +211,7 @@ public sealed class LoginTests : IDisposable
         await LogInAsync(_bench.NewLogin(), "alice", "wrong-word");
         await LogInAsync(_bench.NewLogin(), "my-password", "x");
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
         await SayAsync(login, "\0my-password\0other-word");
 
         Assert.True(_bench.Log.Says("Authentication failed for 127.0.0.1:40000 as 'alice' on listener external: wrong user or password."));
@@ -225,8 +225,8 @@ public sealed class LoginTests : IDisposable
     public async Task Log_lines_about_a_client_count_as_repeated_whatever_it_calls_itself_before_its_login()
     {
         await _bench.SetAsync("alice", "secret");
-        var login = _bench.Client.Login = _bench.NewLogin();
-        _bench.Client.NoteId("orders-1");
+        var login = _bench.Client.Sasl = _bench.NewLogin();
+        _bench.Client.RecordClientId("orders-1");
         _bench.Client.Software = ("apache-kafka-java", "3.9.0");
 
         Assert.Equal("127.0.0.1", _bench.Client.RepeatName);
@@ -248,16 +248,16 @@ public sealed class LoginTests : IDisposable
         {
             // Each from its own address: failures of one would slow it down.
             var login = _bench.NewLogin(from: new IPAddress([10, 0, (byte)(i >> 8), (byte)i]));
-            login.Choose(i % 3 == 0 ? Plain : Sha512, (short)(i % 2));
+            login.SelectMechanism(i % 3 == 0 ? Plain : Sha512, (short)(i % 2));
             for (var step = 0; step < 2; step++)
             {
                 var noise = new byte[random.Next(30)];
                 random.NextBytes(noise);
-                var answer = await login.AnswerAsync([.. Encoding.UTF8.GetBytes(starts[random.Next(starts.Length)]), .. noise]);
+                var answer = await login.AuthenticateAsync([.. Encoding.UTF8.GetBytes(starts[random.Next(starts.Length)]), .. noise]);
                 Assert.True(answer.Error is ErrorCode.None or ErrorCode.SaslAuthenticationFailed or ErrorCode.IllegalSaslState);
             }
 
-            Assert.False(login.IsLoggedIn);
+            Assert.False(login.IsAuthenticated);
         }
     }
 }

@@ -20,7 +20,7 @@ public sealed class MechanismTests : IDisposable
     public async Task The_configured_administrator_fails_a_running_SCRAM_exchange_only_if_the_new_user_replaces_it(string newUser, ErrorCode expected)
     {
         var login = _bench.NewLogin();
-        login.Choose(LoginBench.Sha256, 1);
+        login.SelectMechanism(LoginBench.Sha256, 1);
         var client = new ScramClient(HashAlgorithmName.SHA256, "admin", "first-secret");
         var challenge = await LoginBench.SayAsync(login, client.First);
 
@@ -196,12 +196,12 @@ public sealed class MechanismTests : IDisposable
         await _bench.SetAsync("alice", "secret", ScramMechanism.Sha256);
         await _bench.SetAsync("bob", "secret", ScramMechanism.Sha512);
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
 
         var answer = await SayAsync(login, token);
 
         Assert.Equal((problem is null ? ErrorCode.None : ErrorCode.SaslAuthenticationFailed, problem), (answer.Error, answer.Message));
-        Assert.Equal(problem is null, login.IsLoggedIn);
+        Assert.Equal(problem is null, login.IsAuthenticated);
     }
 
     [Theory]
@@ -213,7 +213,7 @@ public sealed class MechanismTests : IDisposable
         await _bench.SetAsync("alice", "old", ScramMechanism.Sha512);
         await _bench.SetAsync("alice", "new", ScramMechanism.Sha512);
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
 
         Assert.Equal(expected, (await SayAsync(login, $"\0alice\0{password}")).Error);
     }
@@ -228,7 +228,7 @@ public sealed class MechanismTests : IDisposable
 
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await LogInAsync(_bench.NewLogin(), "admin", "first-secret")).Error);
         var login = _bench.NewLogin();
-        login.Choose(Plain, 1);
+        login.SelectMechanism(Plain, 1);
         Assert.Equal(ErrorCode.None, (await SayAsync(login, "\0admin\0changed")).Error);
     }
 

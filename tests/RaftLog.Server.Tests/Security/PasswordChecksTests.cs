@@ -10,7 +10,7 @@ public sealed class PasswordChecksTests : IDisposable
     private static readonly IPAddress Flooding = IPAddress.Parse("192.0.2.1");
     private static readonly IPAddress Other = IPAddress.Parse("192.0.2.2");
 
-    private readonly PasswordChecks _checks = new(atOnce: 1);
+    private readonly PasswordChecks _checks = new(concurrency: 1);
     private readonly ManualResetEventSlim _firstMayEnd = new();
     private readonly ConcurrentQueue<string> _checked = [];
 

@@ -101,7 +101,7 @@ public sealed class TokenTests : IDisposable
 
         var answer = await SayAsync(login, Message(Token(), start));
 
-        Assert.Equal(isRight, login.IsLoggedIn);
+        Assert.Equal(isRight, login.IsAuthenticated);
         Assert.Equal(isRight, answer.Token.Length == 0);
     }
 
@@ -113,10 +113,10 @@ public sealed class TokenTests : IDisposable
         options.NameClaim = "email";
         using var rules = Open(options);
 
-        Assert.Equal("its token has no name in the claim email", (await rules.JudgeAsync(Token())).Problem);
-        Assert.Equal("a@example.test", (await rules.JudgeAsync(Token(more: "\"email\":\"a@example.test\","))).User);
-        Assert.Null((await rules.JudgeAsync(Token(more: "\"email\":[\"a\",\"b\"],"))).User);
-        Assert.Null((await rules.JudgeAsync(Token(more: "\"email\":7,"))).User);
+        Assert.Equal("its token has no name in the claim email", (await rules.AuthenticateAsync(Token())).Problem);
+        Assert.Equal("a@example.test", (await rules.AuthenticateAsync(Token(more: "\"email\":\"a@example.test\","))).User);
+        Assert.Null((await rules.AuthenticateAsync(Token(more: "\"email\":[\"a\",\"b\"],"))).User);
+        Assert.Null((await rules.AuthenticateAsync(Token(more: "\"email\":7,"))).User);
     }
 
     [Fact]
@@ -125,14 +125,14 @@ public sealed class TokenTests : IDisposable
         WriteKeys(Key);
         using var rules = Open(Options());
         File.WriteAllText(KeysFile, "{");
-        Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
-        Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
+        Assert.Null((await rules.AuthenticateAsync(Token(key: OtherKey))).User);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
 
         WriteKeys(OtherKey);
-        _bench.Time.Advance(new KeyFile(KeysFile).Pause);
+        _bench.Time.Advance(new KeyFile(KeysFile).RefreshIntervalMin);
 
-        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: OtherKey))).User);
-        Assert.Null((await rules.JudgeAsync(Token())).User);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token(key: OtherKey))).User);
+        Assert.Null((await rules.AuthenticateAsync(Token())).User);
     }
 
     [Theory]
@@ -143,9 +143,9 @@ public sealed class TokenTests : IDisposable
         var source = new Source { Text = text };
         using var rules = OAuthTokenValidator.Of(Options(), source, KeysOf(Key), _bench.Time, _bench.Log.CreateLogger("keys"));
 
-        await rules.JudgeAsync(Token(key: OtherKey));
+        await rules.AuthenticateAsync(Token(key: OtherKey));
 
-        Assert.Equal(user, (await rules.JudgeAsync(Token())).User);
+        Assert.Equal(user, (await rules.AuthenticateAsync(Token())).User);
     }
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class TokenTests : IDisposable
         var unsigned = $"{Encode(Encoding.UTF8.GetBytes(header))}.{Token().Split('.')[1]}";
         var signature = Key.SignData(Encoding.UTF8.GetBytes(unsigned), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
 
-        Assert.Equal(problem, (await rules.JudgeAsync($"{unsigned}.{Encode(signature)}")).Problem);
+        Assert.Equal(problem, (await rules.AuthenticateAsync($"{unsigned}.{Encode(signature)}")).Problem);
     }
 
     [Theory]
@@ -190,14 +190,14 @@ public sealed class TokenTests : IDisposable
     {
         var source = new Source { Text = KeysOf(Key) };
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
-        Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
 
         source.Text = KeysOf(OtherKey);
-        for (var i = 0; i < 5; i++) Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
+        for (var i = 0; i < 5; i++) Assert.Null((await rules.AuthenticateAsync(Token(key: OtherKey))).User);
         Assert.Equal(1, source.Reads);
 
-        _bench.Time.Advance(source.Pause);
-        Assert.Equal("alice", (await rules.JudgeAsync(Token(key: OtherKey))).User);
+        _bench.Time.Advance(source.RefreshIntervalMin);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token(key: OtherKey))).User);
         Assert.Equal(2, source.Reads);
     }
 
@@ -206,19 +206,19 @@ public sealed class TokenTests : IDisposable
     {
         var source = new Source();
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
-        Assert.Equal("the issuer's signing keys (JWKS) are not loaded yet", (await rules.JudgeAsync(Token())).Problem);
+        Assert.Equal("the issuer's signing keys (JWKS) are not loaded yet", (await rules.AuthenticateAsync(Token())).Problem);
         Assert.True(_bench.Log.Says("OAUTHBEARER authentication fails"));
 
         source.Text = KeysOf(Key);
-        _bench.Time.Advance(source.Pause);
-        Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
+        _bench.Time.Advance(source.RefreshIntervalMin);
+        Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
 
         source.Text = null;
         for (var i = 0; i < 3; i++)
         {
-            _bench.Time.Advance(source.Pause);
-            Assert.Null((await rules.JudgeAsync(Token(key: OtherKey))).User);
-            Assert.Equal("alice", (await rules.JudgeAsync(Token())).User);
+            _bench.Time.Advance(source.RefreshIntervalMin);
+            Assert.Null((await rules.AuthenticateAsync(Token(key: OtherKey))).User);
+            Assert.Equal("alice", (await rules.AuthenticateAsync(Token())).User);
         }
 
         Assert.Single(_bench.Log.Lines, static line => line.Contains("remain in use", StringComparison.Ordinal));
@@ -241,7 +241,7 @@ public sealed class TokenTests : IDisposable
         var issuer = $"{app.Urls.First()}/realm";
         using var rules = Open(new ListenerOAuthOptions { Issuer = issuer, Audience = "raftlog" });
 
-        Assert.Equal(problem is null ? "alice" : null, (await rules.JudgeAsync(Token(issuer))).User);
+        Assert.Equal(problem is null ? "alice" : null, (await rules.AuthenticateAsync(Token(issuer))).User);
         if (problem is not null) Assert.True(_bench.Log.Says(problem));
     }
 
@@ -256,7 +256,7 @@ public sealed class TokenTests : IDisposable
         options.Audiences = ["kafka", "events"];
         using var rules = Open(options);
 
-        Assert.Equal(user, (await rules.JudgeAsync(Token(audience: audience))).User);
+        Assert.Equal(user, (await rules.AuthenticateAsync(Token(audience: audience))).User);
     }
 
     [Fact]
@@ -281,7 +281,7 @@ public sealed class TokenTests : IDisposable
         WriteKeys(Key);
         var client = new ClientIdentity("external", _bench.Client.Address);
         var login = new SaslAuthenticator(_bench.Services, new SaslListenerSettings([SaslMechanisms.OAuthBearer]) { Tokens = _rules = Open(Options()) }, client, default);
-        Assert.Equal((ErrorCode.None, false), login.Choose(SaslMechanisms.OAuthBearer, 1));
+        Assert.Equal((ErrorCode.None, false), login.SelectMechanism(SaslMechanisms.OAuthBearer, 1));
         return (login, client);
     }
 
@@ -323,9 +323,9 @@ public sealed class TokenTests : IDisposable
     {
         public string Name => "the issuer";
 
-        public TimeSpan Interval => TimeSpan.FromDays(1);
+        public TimeSpan RefreshInterval => TimeSpan.FromDays(1);
 
-        public TimeSpan Pause => TimeSpan.FromSeconds(15);
+        public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(15);
 
         internal string? Text { get; set; }
 

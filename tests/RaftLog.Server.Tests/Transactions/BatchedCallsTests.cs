@@ -44,7 +44,7 @@ public sealed class BatchedCallsTests
             return (ErrorCode)row.Producer.Id;
         });
 
-        var asked = Enumerable.Range(0, 100).Select(id => calls.AskAsync(Other, Join(id))).ToList();
+        var asked = Enumerable.Range(0, 100).Select(id => calls.SubmitAsync(Other, Join(id))).ToList();
         gate.SetResult();
 
         Assert.Equal(Enumerable.Range(0, 100), (await Task.WhenAll(asked)).Select(static error => (int)error));
@@ -54,7 +54,7 @@ public sealed class BatchedCallsTests
     [Fact]
     public async Task A_row_that_does_not_end_is_answered_in_time()
     {
-        var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task).AskAsync(Other, Join(1));
+        var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task).SubmitAsync(Other, Join(1));
 
         _time.Advance(TimeSpan.FromSeconds(3));
 
@@ -66,7 +66,7 @@ public sealed class BatchedCallsTests
     {
         var calls = new BatchedCalls<JoinRow>(Asker.Node, new FakePeerCalls(static (_, _, _) => throw new PeerCallException("gone")), _time, static _ => Task.FromResult(ErrorCode.None));
 
-        for (var i = 0; i <= BatchedCalls<JoinRow>.CallsMax; i++) Assert.Equal(ErrorCode.BrokerNotAvailable, await calls.AskAsync(Other, Join(i)));
+        for (var i = 0; i <= BatchedCalls<JoinRow>.CallsMax; i++) Assert.Equal(ErrorCode.BrokerNotAvailable, await calls.SubmitAsync(Other, Join(i)));
     }
 
     private static JoinRow Join(long producerId) => new("tx", new(producerId, 3), Adds: true, Partitions);
@@ -76,7 +76,7 @@ public sealed class BatchedCallsTests
     {
         var calls = Connect<TRow>(arrived => Task.FromResult(row.Equals(comparable(arrived)) ? ErrorCode.None : ErrorCode.InvalidRequest));
 
-        Assert.Equal(ErrorCode.None, await calls.AskAsync(Other, row));
+        Assert.Equal(ErrorCode.None, await calls.SubmitAsync(Other, row));
 
         var bytes = Assert.Single(_requests);
         Assert.Equal(hex, Convert.ToHexString(bytes));

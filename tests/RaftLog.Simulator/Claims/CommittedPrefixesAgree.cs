@@ -118,10 +118,10 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
                 if (log.ReadEntries(next, group.CommitIndex, 1 << 20, lease) != LogReadStatus.Hit)
                     throw new ViolationException("CommittedEntriesAreReadable", $"node {node.Id} {group.Id} index {next}");
             }
-            catch (LogCorruptException corrupt) when (corrupt.Damage.NextIndex > next && node.IsDamageExpected[group.Id.Partition])
+            catch (LogCorruptException corrupt) when (corrupt.Corruption.NextIndex > next && node.IsDamageExpected[group.Id.Partition])
             {
-                Skip(group, LogIndex.Min(corrupt.Damage.NextIndex - 1, group.CommitIndex), corrupt.Damage.EndOffset);
-                next = corrupt.Damage.NextIndex;
+                Skip(group, LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.CommitIndex), corrupt.Corruption.EndOffset);
+                next = corrupt.Corruption.NextIndex;
                 continue;
             }
             catch (Exception exception) when (exception is LogCorruptException or StorageFailedException && (node.IsDamageExpected[group.Id.Partition] || node.IsDying))

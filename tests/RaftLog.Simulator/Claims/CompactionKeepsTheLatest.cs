@@ -24,7 +24,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
     /// <summary>An entry is committed for the first time.</summary>
     internal void Committed(in LogEntry entry)
     {
-        if (entry.Kind == EntryKind.Command && CompactionOrder.IsOne(entry.PayloadSpan))
+        if (entry.Kind == EntryKind.Command && CompactionOrder.IsCompactionOrder(entry.PayloadSpan))
         {
             var order = CompactionOrder.Read(entry.PayloadSpan);
             (_end, _horizon) = (Offset.Max(_end, order.End), Offset.Max(_horizon, order.Horizon));

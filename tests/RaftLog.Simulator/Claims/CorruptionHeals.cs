@@ -67,7 +67,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
         var replica = node.Partitions[group].Replica;
         var found = new List<LogCorruption>();
         replica.Store.Repairer.FindCorruption(replica.Store.FirstIndex, replica.Store.LastIndex + 1, long.MaxValue, found);
-        foreach (var damage in found) replica.DamageFound(damage);
-        return (found.FirstOrDefault() ?? replica.Store.Damage ?? replica.Corruption.Damage) is { } left ? $"node {node.Id}: {left}; " : "";
+        foreach (var damage in found) replica.ReportCorruption(damage);
+        return (found.FirstOrDefault() ?? replica.Store.Corruption ?? replica.Corruption.Detected) is { } left ? $"node {node.Id}: {left}; " : "";
     }
 }

@@ -12,7 +12,7 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
 {
     internal bool Applies(int group, CommittedPrefixesAgree committed)
     {
-        var running = machines.Where(node => node.IsUp && node.Replicas[group].Health == PartitionHealth.Healthy).ToList();
+        var running = machines.Where(node => node.IsUp && node.Replicas[group].Health == ReplicaHealth.Healthy).ToList();
 
         // A replica that has lost its whole log holds nothing, even if nothing is committed yet.
         var complete = running.FindAll(node => !node.IsWitness && node.Replicas[group] is not { Node.IsRefilling: true, Store.LastIndex.Value: 0 }

@@ -18,8 +18,8 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
     internal void FollowOrigin(Node node, int group, bool isInMemory)
     {
         var replica = node.Partitions[group].Replica;
-        var isOvertaken = isInMemory && replica.Store.Damage is { Kind: Storage.Log.CorruptionKind.Overtaken };
-        if (node.IsBeyondRepair(group) || !(replica.Origin.IsLeftBehind || isOvertaken)) return;
+        var isOvertaken = isInMemory && replica.Store.Corruption is { Kind: Storage.Log.CorruptionKind.Diverged };
+        if (node.IsBeyondRepair(group) || !(replica.MissedCompaction.HasMissedCompaction || isOvertaken)) return;
         world.Statistics.Sometimes("copy left behind by compaction");
         lost.Lose(node, group);
         (node.IsDamageExpected[group], node.IsRefillExpected[group]) = (true, false);
@@ -32,7 +32,7 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
         if (partition.Replica.IsLeader && node.IsBeyondRepair(group)) committed.Compaction?.LedByDamaged();
         if (world.Statistics.Events < _dueAt.GetValueOrDefault((node.Id, group))) return;
         var (now, before) = ((partition, partition.CompactionProgress, partition.Replica.CanServe), _checked.GetValueOrDefault((node.Id, group)));
-        if (now == before || node.IsDying || partition.Replica.Health >= PartitionHealth.Failed) return;
+        if (now == before || node.IsDying || partition.Replica.Health >= ReplicaHealth.Failed) return;
         if (partition != before.Partition && partition.Replica.CommitIndex < partition.Replica.Store.LastSegmentIndex) return;
         if (partition == before.Partition && partition.CompactionProgress != before.Progress) world.Statistics.Sometimes("log compacted");
         _checked[(node.Id, group)] = now;

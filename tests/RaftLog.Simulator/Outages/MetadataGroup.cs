@@ -26,7 +26,7 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
     {
         if (!voters.Contains(node)) return;
         var state = new CommandList();
-        _open[node] = (host.OpenStateGroup(Id, Directory, _members, state, new StateMachineReplicaSettings { SegmentBytes = 1024 }), state);
+        _open[node] = (host.OpenStateMachine(Id, Directory, _members, state, new StateMachineReplicaSettings { SegmentBytes = 1024 }), state);
     }
 
     /// <summary>Submits the next command to every replica that acts as leader, and returns its number.</summary>
@@ -43,7 +43,7 @@ internal sealed class MetadataGroup(World world, Invariants invariants, IReadOnl
     {
         if (!node.IsUp || node.IsDying || !_open.TryGetValue(node, out var open)) return;
         var (replica, core) = (open.Group.Replica, open.Group.Replica.Node);
-        if (replica.Health != PartitionHealth.Healthy) throw new ViolationException("NoReplicaFails", $"node {node.Id} metadata is {replica.Health}: {node.Errors.Last}");
+        if (replica.Health != ReplicaHealth.Healthy) throw new ViolationException("NoReplicaFails", $"node {node.Id} metadata is {replica.Health}: {node.Errors.Last}");
         core.Validate();
         if (!core.IsLeader || !_leaderships.Add((node, node.Incarnation, core.Term))) return;
         invariants.Leaders.Elected(Id, core.Term, node);

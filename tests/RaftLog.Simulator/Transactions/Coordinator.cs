@@ -60,7 +60,7 @@ internal sealed class Coordinator
     private void CarryOut(TransactionDecision decision)
     {
         foreach (var record in decision.Records) _log.Append(_term, TransactionRecordCodec.Write(record));
-        var (count, answers, orders) = (_log.Records.Count, decision.Answers.ToArray(), decision.Markers.ToArray());
+        var (count, answers, orders) = (_log.Records.Count, decision.Responses.ToArray(), decision.Markers.ToArray());
         After(_world.Random.Next(10), () =>
         {
             if (!_log.TryCommit(_term, count)) return;
@@ -77,7 +77,7 @@ internal sealed class Coordinator
     private void SendMarkers(MarkerWriteRequest order, List<int> owed)
     {
         if (owed.Count == 0 || _courier.IsClosed) return;
-        var kind = order.Transaction.RaisedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
+        var kind = order.Transaction.BumpedEpoch ? MarkerKind.RaisesEpoch : MarkerKind.KeepsEpoch;
         foreach (var group in owed)
         {
             var node = _courier.Find(group);

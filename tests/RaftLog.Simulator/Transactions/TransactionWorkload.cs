@@ -93,7 +93,7 @@ internal sealed class TransactionWorkload
 
     private bool IsTrusted(Node node, int group) =>
         !_isGivenUp[group] && node.IsUp && !node.IsDying
-        && node.Partitions[group].Replica is { Health: < PartitionHealth.Failed, Origin.IsLeftBehind: false } replica
+        && node.Partitions[group].Replica is { Health: < ReplicaHealth.Failed, MissedCompaction.HasMissedCompaction: false } replica
         && _lastSound.GetValueOrDefault((node.Id, group)) == (replica, replica.Store.Generation);
 
     private void Act()

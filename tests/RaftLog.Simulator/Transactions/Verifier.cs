@@ -20,7 +20,7 @@ internal sealed class Verifier(World world, Courier courier, Func<Coordinator?> 
         coordinator()?.Ask(request, static () => true, answer => courier.To(node, () =>
         {
             if (node.Incarnation != incarnation) return;
-            if (verification.IsOvertaken) world.Statistics.Sometimes("verification overtaken by a marker");
+            if (verification.IsStale) world.Statistics.Sometimes("verification overtaken by a marker");
             verification.Complete(answer.Error switch
             {
                 ErrorCode.None => ProduceStatus.Ok,

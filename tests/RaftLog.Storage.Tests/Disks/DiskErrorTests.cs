@@ -61,9 +61,9 @@ public sealed class DiskErrorTests
         const int IoError = 5;
         var errors = new Queue<int>([Interrupted, Interrupted, 0, Interrupted, IoError, 0]);
 
-        Assert.Equal(7, PosixCalls.Uninterrupted(errors, Call));
+        Assert.Equal(7, PosixCalls.RetryOnEintr(errors, Call));
         Assert.Equal(3, errors.Count);
-        Assert.Equal(-1, PosixCalls.Uninterrupted(errors, Call));
+        Assert.Equal(-1, PosixCalls.RetryOnEintr(errors, Call));
         Assert.Equal(IoError, Marshal.GetLastPInvokeError());
         Assert.Single(errors);
 

@@ -22,7 +22,7 @@ public class CorruptLogPolicyTests
             Flip(disk, FirstSegment, position);
             var opened = new LogHarness(disk);
 
-            Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Verdict);
+            Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Outcome);
             Assert.Equal(1, AssertServed(written, opened.Log, lostMax: 1));
             Flip(disk, FirstSegment, position);
         }
@@ -55,7 +55,7 @@ public class CorruptLogPolicyTests
         {
             var copy = Copy(disk);
             using (var file = copy.Open(path, DiskOpenMode.ReadWrite)) file.SetLength(length);
-            Assert.NotNull(new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.KeepsEnd).Recovered.Damage);
+            Assert.NotNull(new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.KeepTail).Recovered.Corruption);
 
             AssertGoesOn(copy, written, promise, lostMax: 4);
         }
@@ -71,8 +71,8 @@ public class CorruptLogPolicyTests
             var copy = Copy(disk);
             using (var file = copy.Open(path, DiskOpenMode.ReadWrite)) file.SetLength(length);
 
-            var opened = new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.GivesUpEnd);
-            Assert.True(opened.Recovered.HasGivenUpEnd);
+            var opened = new LogHarness(copy, checkpoint: promise, tolerance: CorruptionTolerance.DiscardTail);
+            Assert.True(opened.Recovered.HasDiscardedTail);
             Assert.True(opened.Log.LastIndex < promise.SyncedIndex);
             var kept = new SortedDictionary<long, string>(written.Where(batch => batch.Key < opened.Log.EndOffset.Value).ToDictionary());
             AssertServed(kept, opened.Log, lostMax: 0);
@@ -80,7 +80,7 @@ public class CorruptLogPolicyTests
             opened.Flush();
 
             var again = new LogHarness(copy);
-            Assert.Equal((RecoveryOutcome.Clean, added.Index), (again.Recovered.Verdict, again.Log.LastIndex));
+            Assert.Equal((RecoveryOutcome.Clean, added.Index), (again.Recovered.Outcome, again.Log.LastIndex));
             AssertServed(kept, again.Log, lostMax: 0);
         }
     }
@@ -149,14 +149,14 @@ public class CorruptLogPolicyTests
 
         var lost = AssertServed(written, opened.Log, lostMax: 6);
         Assert.InRange(lost, 4, 6);
-        Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Outcome);
     }
 
     [Theory]
     [InlineData(CorruptionTolerance.None)]
-    [InlineData(CorruptionTolerance.KeepsEnd)]
-    [InlineData(CorruptionTolerance.GivesUpEnd)]
-    [InlineData(CorruptionTolerance.GoesOnBehindEnd)]
+    [InlineData(CorruptionTolerance.KeepTail)]
+    [InlineData(CorruptionTolerance.DiscardTail)]
+    [InlineData(CorruptionTolerance.ContinueAfterLostTail)]
     public void An_end_that_the_disk_does_not_give_back_is_not_cut_off(CorruptionTolerance tolerance)
     {
         var disk = new SimulatedDisk(1);
@@ -168,7 +168,7 @@ public class CorruptLogPolicyTests
         failing.LoseSector(FirstSegment, 79);
 
         // Nothing proves that these entries had been synced, but they had.
-        Assert.Equal(CorruptionKind.UnreadableEnd, new LogHarness(failing, new LogOptions(), tolerance: tolerance).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.UnreadableEnd, new LogHarness(failing, new LogOptions(), tolerance: tolerance).Recovered.Corruption?.Kind);
 
         Assert.Equal(LengthOf(disk), LengthOf(failing));
         Assert.Equal(40, new LogHarness(disk, new LogOptions()).Log.LastIndex.Value);
@@ -226,7 +226,7 @@ public class CorruptLogPolicyTests
     private static void AssertGoesOn(MemoryDisk disk, SortedDictionary<long, string> written, LogCheckpoint promise, int lostMax)
     {
         var opened = OpenInSpite(disk, promise);
-        Assert.Null(opened.Recovered.Damage);
+        Assert.Null(opened.Recovered.Corruption);
         Assert.Equal((promise.SyncedIndex, promise.EndOffset), (opened.Log.LastIndex, opened.Log.EndOffset));
         var lost = AssertServed(written, opened.Log, lostMax);
         var added = opened.AppendData(9, fill: 42);
@@ -241,10 +241,10 @@ public class CorruptLogPolicyTests
 
     private static LogHarness OpenInSpite(MemoryDisk disk, LogCheckpoint promise)
     {
-        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepsEnd, CorruptionTolerance.GoesOnBehindEnd])
+        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail])
         {
             var opened = new LogHarness(disk, checkpoint: promise, tolerance: tolerance);
-            if (opened.Recovered.Damage is null) return opened;
+            if (opened.Recovered.Corruption is null) return opened;
         }
 
         throw new InvalidOperationException("The log is refused.");
@@ -277,7 +277,7 @@ public class CorruptLogPolicyTests
         }
         catch (LogCorruptException e)
         {
-            Assert.InRange(offset, e.Damage.Offset.Value, e.Damage.EndOffset.Value - 1);
+            Assert.InRange(offset, e.Corruption.Offset.Value, e.Corruption.EndOffset.Value - 1);
             return null;
         }
     }

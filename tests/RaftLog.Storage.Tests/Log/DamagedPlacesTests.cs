@@ -217,12 +217,12 @@ public class DamagedPlacesTests
     /// <summary>Opens it as one that has nobody else does; null when the disk does not give back the end, and may do so later.</summary>
     private static LogHarness? TryOpen(SimulatedDisk disk, LogCheckpoint? checkpoint)
     {
-        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepsEnd, CorruptionTolerance.GoesOnBehindEnd])
+        foreach (var tolerance in (CorruptionTolerance[])[CorruptionTolerance.None, CorruptionTolerance.KeepTail, CorruptionTolerance.ContinueAfterLostTail])
         {
             var opened = new LogHarness(disk, Options, checkpoint, tailBytes: 0, tolerance: tolerance);
-            if (opened.Recovered.Damage is null) return opened;
+            if (opened.Recovered.Corruption is null) return opened;
             opened.Log.Close();
-            if (opened.Recovered.Damage is not { Kind: CorruptionKind.UnreadableEnd }) continue;
+            if (opened.Recovered.Corruption is not { Kind: CorruptionKind.UnreadableEnd }) continue;
             Assert.True(disk.Counters.UnreadableSectors > 0);
             return null;
         }
@@ -256,7 +256,7 @@ public class DamagedPlacesTests
         }
         catch (LogCorruptException e)
         {
-            Assert.InRange(index.Value, e.Damage.Index.Value, e.Damage.NextIndex.Value - 1);
+            Assert.InRange(index.Value, e.Corruption.Index.Value, e.Corruption.NextIndex.Value - 1);
             return null;
         }
     }

@@ -52,7 +52,7 @@ public sealed class HangingDiskTests
 
         hang.Writes = true;
         log.AppendData(1);
-        await Task.Run(() => log.Log.WriteAppended(mayWriteHere: false), TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Task.Run(() => log.Log.WriteAppended(mayWriteInline: false), TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
         Assert.Equal(1, log.Log.AckableIndex.Value);
 
         hang.End();

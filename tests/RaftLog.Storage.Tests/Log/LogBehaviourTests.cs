@@ -265,7 +265,7 @@ public class LogBehaviourTests
         foreach (var crashed in disk.EnumerateCrashStates(50))
         {
             var opened = new LogHarness(crashed);
-            Assert.NotEqual(RecoveryOutcome.Corrupt, opened.Recovered.Verdict);
+            Assert.NotEqual(RecoveryOutcome.Corrupt, opened.Recovered.Outcome);
             Assert.InRange(opened.Log.LastIndex.Value, 4, 5);
         }
     }

@@ -26,8 +26,8 @@ public class LogCorruptionTests
             var opened = Open(image);
             image[bit / 8] ^= (byte)(1 << (bit % 8));
 
-            Assert.NotEqual(RecoveryOutcome.Clean, opened.Recovered.Verdict);
-            if (opened.Recovered.Verdict == RecoveryOutcome.Corrupt)
+            Assert.NotEqual(RecoveryOutcome.Clean, opened.Recovered.Outcome);
+            if (opened.Recovered.Outcome == RecoveryOutcome.Corrupt)
             {
                 Assert.Throws<LogCorruptException>(() => opened.Contents());
                 continue;
@@ -53,10 +53,10 @@ public class LogCorruptionTests
             var opened = Open(image, promise);
             image[bit / 8] ^= (byte)(1 << (bit % 8));
 
-            Assert.Equal(RecoveryOutcome.Corrupt, opened.Recovered.Verdict);
+            Assert.Equal(RecoveryOutcome.Corrupt, opened.Recovered.Outcome);
         }
 
-        Assert.Equal(RecoveryOutcome.Clean, Open(image, promise).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, Open(image, promise).Recovered.Outcome);
     }
 
     [Fact]
@@ -67,10 +67,10 @@ public class LogCorruptionTests
         {
             var opened = Open(image[..length]);
 
-            Assert.NotEqual(RecoveryOutcome.Corrupt, opened.Recovered.Verdict);
+            Assert.NotEqual(RecoveryOutcome.Corrupt, opened.Recovered.Outcome);
             var kept = opened.Contents();
             Assert.Equal(contents.Take(kept.Count), kept);
-            Assert.Equal(opened.Recovered.Verdict == RecoveryOutcome.TornTail, opened.Recovered.BytesCut > 0);
+            Assert.Equal(opened.Recovered.Outcome == RecoveryOutcome.TornTail, opened.Recovered.BytesTruncated > 0);
             opened.AppendData(2);
             opened.Flush();
             Assert.Equal(kept.Count + 1, opened.Contents().Count);
@@ -83,7 +83,7 @@ public class LogCorruptionTests
         var (image, promise) = ClosedSegment();
 
         for (var length = 0; length < image.Length; length++)
-            Assert.Equal(RecoveryOutcome.Corrupt, Open(image[..length], promise).Recovered.Verdict);
+            Assert.Equal(RecoveryOutcome.Corrupt, Open(image[..length], promise).Recovered.Outcome);
     }
 
     // The file may say anything; only the entry at the place proves a row. A place at the very end has no entry to do that.
@@ -133,7 +133,7 @@ public class LogCorruptionTests
 
         var opened = new LogHarness(disk);
 
-        Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, opened.Recovered.Outcome);
         Assert.Equal(contents, opened.Contents());
     }
 
@@ -148,7 +148,7 @@ public class LogCorruptionTests
             BinaryPrimitives.WriteInt32LittleEndian(index.AsSpan(epochs), 1);
         });
 
-        Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Outcome);
     }
 
     [Theory]
@@ -169,15 +169,15 @@ public class LogCorruptionTests
         image.AsSpan(128 + 2125 + 600, 512).Clear();
         var opened = Open(image);
 
-        Assert.Equal(flushedBetween ? RecoveryOutcome.Corrupt : RecoveryOutcome.TornTail, opened.Recovered.Verdict);
+        Assert.Equal(flushedBetween ? RecoveryOutcome.Corrupt : RecoveryOutcome.TornTail, opened.Recovered.Outcome);
         if (!flushedBetween)
         {
             Assert.Equal(1, opened.Log.LastIndex.Value);
             return;
         }
 
-        Assert.Equal((CorruptionKind.BadEntry, 2), (opened.Recovered.Damage!.Kind, opened.Recovered.Damage.Index.Value));
-        Assert.Equal(128 + 2125, opened.Recovered.Damage.Position);
+        Assert.Equal((CorruptionKind.BadEntry, 2), (opened.Recovered.Corruption!.Kind, opened.Recovered.Corruption.Index.Value));
+        Assert.Equal(128 + 2125, opened.Recovered.Corruption.Position);
     }
 
     [Fact]
@@ -194,7 +194,7 @@ public class LogCorruptionTests
         var image = ReadEntries(disk, log);
         image.AsSpan(128 + 425 - 10, 100).Clear();
 
-        Assert.Equal(RecoveryOutcome.Corrupt, Open(image).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Corrupt, Open(image).Recovered.Outcome);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public class LogCorruptionTests
         var image = ReadEntries(disk, log);
         image[128 + 145 + 3] ^= 1;
 
-        Assert.Equal(RecoveryOutcome.TornTail, Open(image).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.TornTail, Open(image).Recovered.Outcome);
     }
 
     [Fact]
@@ -235,10 +235,10 @@ public class LogCorruptionTests
         log.AppendCommand(1, forged);
         log.Flush();
         var image = ReadEntries(disk, log);
-        Assert.Equal(RecoveryOutcome.TornTail, Open(image[..^1]).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.TornTail, Open(image[..^1]).Recovered.Outcome);
         image[^1] ^= 1;
 
-        Assert.Equal(RecoveryOutcome.TornTail, Open(image).Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.TornTail, Open(image).Recovered.Outcome);
     }
 
     [Fact]
@@ -259,7 +259,7 @@ public class LogCorruptionTests
         after.CopyTo(before, 0);
         var opened = Open(before);
 
-        Assert.Equal(RecoveryOutcome.TornTail, opened.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.TornTail, opened.Recovered.Outcome);
         Assert.Equal(contents, opened.Contents());
     }
 
@@ -276,7 +276,7 @@ public class LogCorruptionTests
 
         var opened = new LogHarness(disk);
 
-        Assert.Equal((RecoveryOutcome.Clean, 0), (opened.Recovered.Verdict, opened.Recovered.BytesCut));
+        Assert.Equal((RecoveryOutcome.Clean, 0), (opened.Recovered.Outcome, opened.Recovered.BytesTruncated));
         Assert.Equal(contents, opened.Contents());
         Assert.Equal(entries, ReadFile(disk, FirstSegment));
     }
@@ -308,7 +308,7 @@ public class LogCorruptionTests
 
         var opened = Open(image, group: LogHarness.Group with { Partition = 8 });
 
-        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.ForeignGroup), (opened.Recovered.Verdict, opened.Recovered.Damage!.Kind));
+        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.ForeignGroup), (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind));
     }
 
     [Fact]
@@ -334,7 +334,7 @@ public class LogCorruptionTests
 
                 change(disk, $"{LogHarness.Directory}/{boundary.FirstIndex.Value:D20}.log");
 
-                Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Verdict);
+                Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Outcome);
             }
         }
     }
@@ -362,7 +362,7 @@ public class LogCorruptionTests
 
         var opened = new LogHarness(disk);
 
-        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.BadSnapshot), (opened.Recovered.Verdict, opened.Recovered.Damage!.Kind));
+        Assert.Equal((RecoveryOutcome.Corrupt, CorruptionKind.BadSnapshot), (opened.Recovered.Outcome, opened.Recovered.Corruption!.Kind));
         Assert.Equal(files, disk.ListFiles(LogHarness.Directory));
     }
 
@@ -385,7 +385,7 @@ public class LogCorruptionTests
 
         var killed = new LogHarness(disk, checkpoint: checkpoint);
 
-        Assert.Equal(RecoveryOutcome.Clean, killed.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, killed.Recovered.Outcome);
         Assert.Equal(log.Log.LastIndex, killed.Log.LastIndex);
     }
 
@@ -399,10 +399,10 @@ public class LogCorruptionTests
         foreach (var name in disk.ListFiles(LogHarness.Directory).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
             disk.DeleteFile($"{LogHarness.Directory}/{name}");
 
-        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Corruption?.Kind);
         disk.DeleteDirectory(LogHarness.Directory);
-        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk, checkpoint: checkpoint).Recovered.Damage?.Kind);
-        Assert.Equal(RecoveryOutcome.Clean, new LogHarness(disk).Recovered.Verdict);
+        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk, checkpoint: checkpoint).Recovered.Corruption?.Kind);
+        Assert.Equal(RecoveryOutcome.Clean, new LogHarness(disk).Recovered.Outcome);
     }
 
     [Fact]
@@ -429,7 +429,7 @@ public class LogCorruptionTests
             catch (LogCorruptException exception)
             {
                 refused++;
-                Assert.Equal(path, exception.Damage.Path);
+                Assert.Equal(path, exception.Corruption.Path);
             }
 
             Assert.Equal(contents.Take(served.Count), served);
@@ -455,7 +455,7 @@ public class LogCorruptionTests
             var position = SegmentHeader.Length + (bit / 8);
             Overwrite(disk, FirstSegment, position, (byte)(entry[bit / 8] ^ (1 << (bit % 8))));
 
-            Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Verdict);
+            Assert.Equal(RecoveryOutcome.Corrupt, new LogHarness(disk).Recovered.Outcome);
             Overwrite(disk, FirstSegment, position, entry[bit / 8]);
         }
 
@@ -475,7 +475,7 @@ public class LogCorruptionTests
         var seed = SegmentHeader.TryRead(image, LogHarness.Group, out _, out _)!.ChainSeed;
         BitConverter.TryWriteBytes(header, Records.Crc32C.Append(seed, header[4..EntryHeader.Length]));
 
-        Assert.Equal(CorruptionKind.UnsupportedFormat, Open(image).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.UnsupportedFormat, Open(image).Recovered.Corruption?.Kind);
     }
 
     [Fact]
@@ -485,7 +485,7 @@ public class LogCorruptionTests
         image[200] ^= 1;
         var disk = Disk(image);
         var log = new LogHarness(disk);
-        Assert.Equal(RecoveryOutcome.Corrupt, log.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Corrupt, log.Recovered.Outcome);
         Assert.Throws<InvariantBrokenException>(() => log.AppendNoOp(3));
 
         log.Log.ResetTo(
@@ -502,7 +502,7 @@ public class LogCorruptionTests
         log.Flush();
 
         var opened = new LogHarness(disk);
-        Assert.Equal((RecoveryOutcome.Clean, 11, 11), (opened.Recovered.Verdict, opened.Log.FirstIndex.Value, opened.Log.LastIndex.Value));
+        Assert.Equal((RecoveryOutcome.Clean, 11, 11), (opened.Recovered.Outcome, opened.Log.FirstIndex.Value, opened.Log.LastIndex.Value));
         Assert.Equal([7], opened.Recovered.LatestSnapshot!.State.ToArray());
     }
 

@@ -261,7 +261,7 @@ public class LogCrashTests
         public void CheckRecovery(SimulatedDisk crashed)
         {
             var opened = new LogHarness(crashed);
-            Assert.True(opened.Recovered.Verdict != RecoveryOutcome.Corrupt, opened.Recovered.Damage?.ToString());
+            Assert.True(opened.Recovered.Outcome != RecoveryOutcome.Corrupt, opened.Recovered.Corruption?.ToString());
             Assert.True(opened.Log.LastIndex >= Log.AckableIndex, $"ends at {opened.Log.LastIndex}, flushed was {Log.AckableIndex}");
             var contents = opened.Contents();
             Assert.Equal(opened.Log.LastIndex - opened.Log.FirstIndex + 1, contents.Count);

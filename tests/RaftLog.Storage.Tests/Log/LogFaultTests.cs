@@ -71,7 +71,7 @@ public class LogFaultTests
             foreach (var crashed in disk.EnumerateCrashStates(10))
             {
                 var opened = new LogHarness(crashed);
-                Assert.True(opened.Recovered.Verdict != RecoveryOutcome.Corrupt, opened.Recovered.Damage?.ToString());
+                Assert.True(opened.Recovered.Outcome != RecoveryOutcome.Corrupt, opened.Recovered.Corruption?.ToString());
                 Assert.True(opened.Log.LastIndex >= flushed);
             }
         }
@@ -301,7 +301,7 @@ public class LogFaultTests
         log.Roll(1);
         log.Flush();
         var reopened = new LogHarness(disk);
-        Assert.Equal(RecoveryOutcome.Clean, reopened.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, reopened.Recovered.Outcome);
         Assert.Equal(log.Contents(), reopened.Contents());
     }
 
@@ -436,6 +436,6 @@ public class LogFaultTests
         Assert.Equal(2, checkpoint?.SyncedIndex.Value);
         disk.Crash(CrashMode.LosingAllUnsynced);
         disk.HealFaults();
-        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk, checkpoint: checkpoint).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk, checkpoint: checkpoint).Recovered.Corruption?.Kind);
     }
 }

@@ -21,7 +21,7 @@ public sealed class LogFsyncPacerTests
 
     public LogFsyncPacerTests()
     {
-        _flusher = new() { Turns = new FsyncScheduler(_clock) };
+        _flusher = new() { FsyncScheduler = new FsyncScheduler(_clock) };
         _greedy = new(_disk, new LogOptions(), scheduler: _flusher);
         _modest = new(new SimulatedDisk(2) { BeforeChange = (operation, _) => Pass(operation, _modestSync) }, new LogOptions(), scheduler: _flusher);
         _disk.BeforeChange = (operation, _) => _syncs += Pass(operation, TimeSpan.FromMilliseconds(10));
@@ -36,7 +36,7 @@ public sealed class LogFsyncPacerTests
         SyncsOf(_modest, 100);
         Assert.Equal(4, SyncsOf(_greedy, Large));
 
-        _clock.Advance(FsyncScheduler.Expectation);
+        _clock.Advance(FsyncScheduler.LowVolumeWindow);
         Assert.Equal(1, SyncsOf(_greedy, Large));
     }
 
@@ -51,7 +51,7 @@ public sealed class LogFsyncPacerTests
     [Fact]
     public void A_log_without_the_right_of_way_slows_nobody_down()
     {
-        SyncsOf(new LogHarness(new SimulatedDisk(3), new LogOptions { HasRightOfWay = false }, scheduler: _flusher), 100);
+        SyncsOf(new LogHarness(new SimulatedDisk(3), new LogOptions { HasFsyncPriority = false }, scheduler: _flusher), 100);
 
         Assert.Equal(1, SyncsOf(_greedy, Large));
     }

@@ -211,7 +211,7 @@ public class LogModelTests
         private void Reopen(LogCheckpoint? checkpoint)
         {
             _log = new LogHarness(_disk, checkpoint: checkpoint, tailBytes: _tailBytes);
-            Assert.Equal(RecoveryOutcome.Clean, _log.Recovered.Verdict);
+            Assert.Equal(RecoveryOutcome.Clean, _log.Recovered.Outcome);
         }
     }
 

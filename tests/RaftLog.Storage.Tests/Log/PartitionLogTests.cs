@@ -13,7 +13,7 @@ public class PartitionLogTests
     {
         var log = new LogHarness(_disk);
 
-        Assert.Equal(RecoveryOutcome.Clean, log.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, log.Recovered.Outcome);
         Assert.Equal((1, 0, 0, 0), (log.Log.FirstIndex.Value, log.Log.LastIndex.Value, log.Log.EndOffset.Value, log.Log.LastTerm.Value));
         Assert.Empty(_disk.ListDirectories(""));
     }
@@ -43,7 +43,7 @@ public class PartitionLogTests
 
         var reopened = new LogHarness(_disk);
 
-        Assert.Equal(RecoveryOutcome.Clean, reopened.Recovered.Verdict);
+        Assert.Equal(RecoveryOutcome.Clean, reopened.Recovered.Outcome);
         Assert.Equal(written, reopened.Contents());
         Assert.True(reopened.Log.SegmentBoundaries.Length > 3);
         Assert.Equal(log.Log.SegmentBoundaries, reopened.Log.SegmentBoundaries);

@@ -23,7 +23,7 @@ public sealed class RepairTests
             Filled(disk).Log.Close();
             var first = 1 + (4 * segment);
             Overwrite(disk, first, position, Math.Min(length, SegmentBytes - position));
-            var log = new LogHarness(disk, tolerance: CorruptionTolerance.KeepsEnd);
+            var log = new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail);
 
             Repair(log, first, twin);
 
@@ -82,7 +82,7 @@ public sealed class RepairTests
 
         var checkpoint = log.Log.Close();
         Overwrite(_disk, 17, 128 + 100, 1);
-        log = new LogHarness(_disk, checkpoint: checkpoint, tolerance: CorruptionTolerance.KeepsEnd);
+        log = new LogHarness(_disk, checkpoint: checkpoint, tolerance: CorruptionTolerance.KeepTail);
         log.Log.Repairer.CloseLog(new LogCorruption(CorruptionKind.BadEntry, "", 0, new LogIndex(17), "planted"));
 
         Repair(log, 17, twin);
@@ -110,7 +110,7 @@ public sealed class RepairTests
         log.Log.Close();
 
         AssertNoDraft(_disk);
-        Assert.Equal(RewriteStatus.Overtaken, repair.Commit());
+        Assert.Equal(RewriteStatus.LogChanged, repair.Commit());
     }
 
     [Fact]

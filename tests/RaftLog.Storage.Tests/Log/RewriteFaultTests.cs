@@ -137,13 +137,13 @@ public class RewriteFaultTests
         log.Log.Discard();
         disk.BeforeChange = static (operation, path) => Assert.Fail($"{operation} {path}");
 
-        Assert.Equal(RewriteStatus.Overtaken, pass.Finish());
-        Assert.Equal(RewriteStatus.Overtaken, log.Begin(Keeping(Keeps)).Finish());
+        Assert.Equal(RewriteStatus.LogChanged, pass.Finish());
+        Assert.Equal(RewriteStatus.LogChanged, log.Begin(Keeping(Keeps)).Finish());
         AssertNoDraft(disk);
     }
 
     [Theory]
-    [InlineData(17, 16, RewriteStatus.NoRoom)]
+    [InlineData(17, 16, RewriteStatus.NoSpace)]
     [InlineData(28, 16, RewriteStatus.Done)]
     [InlineData(2, 1, RewriteStatus.Done)]
     public void Only_a_small_draft_may_take_from_the_reserve_of_the_disk(int freeMiB, int keptMiB, RewriteStatus expected)
@@ -180,7 +180,7 @@ public class RewriteFaultTests
         var log = Filled(disk);
         disk.FlipBit(PathOf(13, ".log"), 300, 1);
 
-        var damage = Assert.Throws<LogCorruptException>(() => log.Rewrite(Keeps)).Damage;
+        var damage = Assert.Throws<LogCorruptException>(() => log.Rewrite(Keeps)).Corruption;
 
         Assert.Equal((13, 24, 26), (damage.Index.Value, damage.Offset.Value, damage.EndOffset.Value));
         Assert.Equal([1, 9, 13, 17], log.Starts());
@@ -199,7 +199,7 @@ public class RewriteFaultTests
         disk.FlipBit(PathOf(1, ".log"), position, 1);
         var (batches, damaged) = (0, 0);
 
-        new LogHarness(disk, tolerance: CorruptionTolerance.KeepsEnd).Log.Replay(
+        new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail).Log.Replay(
             new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0, _ => damaged++);
 
         Assert.Equal((4, places), (batches, damaged));
@@ -218,7 +218,7 @@ public class RewriteFaultTests
         using (var file = disk.Open(PathOf(9, ".log"), DiskOpenMode.ReadWrite)) file.SetLength(file.Length - 64);
         if (!isShorter) disk.DeleteFile(PathOf(9, ".log"));
 
-        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Damage?.Kind);
+        Assert.Equal(CorruptionKind.Missing, new LogHarness(disk).Recovered.Corruption?.Kind);
     }
 
     [Fact]

@@ -235,17 +235,17 @@ public class RewriteTests
     public void The_note_outlives_a_restart_but_not_the_segments_it_speaks_of(bool isReset)
     {
         var log = Filled(_disk);
-        log.Log.Rewriter.SaveNote([1, 2], log.Log.Generation);
+        log.Log.Rewriter.SaveProgress([1, 2], log.Log.Generation);
         log.Log.Close();
         log = Reopened(_disk);
         var generation = log.Log.Generation;
-        Assert.Equal([1, 2], log.Log.Rewriter.ReadNote());
+        Assert.Equal([1, 2], log.Log.Rewriter.ReadProgress());
 
         if (isReset) log.Log.ResetTo(log.Log.ReadSnapshot(new LogIndex(9))!, 1);
         else log.Log.TruncateFrom(new LogIndex(10));
         log.Flush();
-        log.Log.Rewriter.SaveNote([3], generation);
+        log.Log.Rewriter.SaveProgress([3], generation);
 
-        Assert.Null(log.Log.Rewriter.ReadNote());
+        Assert.Null(log.Log.Rewriter.ReadProgress());
     }
 }

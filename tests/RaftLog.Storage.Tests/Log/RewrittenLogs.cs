@@ -57,7 +57,7 @@ internal static class RewrittenLogs
     public static LogHarness Reopened(IDisk disk)
     {
         var log = new LogHarness(disk);
-        Assert.Null(log.Recovered.Damage);
+        Assert.Null(log.Recovered.Corruption);
         AssertNoDraft(disk);
         return log;
     }

@@ -117,7 +117,7 @@ public sealed class DataDirectoryTests
         var disk = new SimulatedDisk(1);
         Open(disk).Dispose();
         disk.Inject(new SimulatedFault(DiskOperation.Read, DataDirectory.MetaPath));
-        Refused(disk, DataDirectoryProblem.Damaged);
+        Refused(disk, DataDirectoryProblem.Corrupt);
     }
 
     [Fact]
@@ -162,7 +162,7 @@ public sealed class DataDirectoryTests
         {
             var damaged = disk.Clone();
             using (var file = damaged.Open(DataDirectory.MetaPath, DiskOpenMode.ReadWrite)) file.SetLength(cut);
-            Refused(damaged, DataDirectoryProblem.Damaged);
+            Refused(damaged, DataDirectoryProblem.Corrupt);
         }
     }
 

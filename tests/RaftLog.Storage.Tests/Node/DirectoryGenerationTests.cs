@@ -17,9 +17,9 @@ public sealed class DirectoryGenerationTests
         for (var start = 1; start <= 3; start++)
         {
             var age = DirectoryGeneration.Load(disk);
-            Assert.Null(age.Doubt);
-            Assert.Equal(start, age.Grow());
-            Assert.True(age.CanTellCopies);
+            Assert.Null(age.RollbackEvidence);
+            Assert.Equal(start, age.Increment());
+            Assert.True(age.CanDetectCopies);
             disk.Crash(CrashMode.LosingAllUnsynced);
         }
     }
@@ -28,17 +28,17 @@ public sealed class DirectoryGenerationTests
     public void A_copy_is_told_from_the_original_until_its_first_start_is_counted()
     {
         var disk = new SimulatedDisk(1);
-        DirectoryGeneration.Load(disk).Grow();
+        DirectoryGeneration.Load(disk).Increment();
 
         var copy = disk.Copy();
 
-        Assert.Contains("copy", DirectoryGeneration.Load(copy).Doubt, StringComparison.Ordinal);
+        Assert.Contains("copy", DirectoryGeneration.Load(copy).RollbackEvidence, StringComparison.Ordinal);
         var age = DirectoryGeneration.Load(copy);
-        Assert.NotNull(age.Doubt);
-        Assert.Equal(2, age.Grow());
-        Assert.Null(age.Doubt);
-        Assert.Null(DirectoryGeneration.Load(copy).Doubt);
-        Assert.Null(DirectoryGeneration.Load(disk).Doubt);
+        Assert.NotNull(age.RollbackEvidence);
+        Assert.Equal(2, age.Increment());
+        Assert.Null(age.RollbackEvidence);
+        Assert.Null(DirectoryGeneration.Load(copy).RollbackEvidence);
+        Assert.Null(DirectoryGeneration.Load(disk).RollbackEvidence);
     }
 
     [Fact]
@@ -46,23 +46,23 @@ public sealed class DirectoryGenerationTests
     {
         var disk = new SimulatedDisk(1);
         var age = DirectoryGeneration.Load(disk);
-        age.Grow();
+        age.Increment();
 
         disk.CapacityBytes = 0;
-        Assert.Equal(1, age.Grow(mayWait: true));
+        Assert.Equal(1, age.Increment(mayWait: true));
         disk.CapacityBytes = null;
 
         Assert.Equal(1, DirectoryGeneration.Load(disk).Current);
-        Assert.Equal(2, age.Grow(mayWait: true));
+        Assert.Equal(2, age.Increment(mayWait: true));
     }
 
     [Fact]
     public void A_copy_over_the_files_of_a_later_start_is_told_too()
     {
         var disk = new SimulatedDisk(1);
-        DirectoryGeneration.Load(disk).Grow();
+        DirectoryGeneration.Load(disk).Increment();
         var backup = AtomicFile.TryRead(disk, DirectoryGeneration.Path, int.MaxValue)!;
-        DirectoryGeneration.Load(disk).Grow();
+        DirectoryGeneration.Load(disk).Increment();
 
         using (var file = disk.Open(DirectoryGeneration.Path, DiskOpenMode.ReadWrite))
         {
@@ -70,7 +70,7 @@ public sealed class DirectoryGenerationTests
             file.Write(backup, 0);
         }
 
-        Assert.NotNull(DirectoryGeneration.Load(disk).Doubt);
+        Assert.NotNull(DirectoryGeneration.Load(disk).RollbackEvidence);
     }
 
     [Fact]
@@ -78,14 +78,14 @@ public sealed class DirectoryGenerationTests
     {
         var (disk, other) = (new SimulatedDisk(1), new SimulatedDisk(2));
         var snapshot = disk.Clone();
-        DirectoryGeneration.Load(other).Remember(Peer, FirstStart, DirectoryGeneration.Load(disk).Grow());
+        DirectoryGeneration.Load(other).RecordPeer(Peer, FirstStart, DirectoryGeneration.Load(disk).Increment());
 
         var age = DirectoryGeneration.Load(snapshot);
-        Assert.Null(age.Doubt);
+        Assert.Null(age.RollbackEvidence);
         var remembered = DirectoryGeneration.Load(other).HighestBefore(Peer, SecondStart);
 
-        Assert.True(age.Grow() <= remembered);
-        Assert.True(age.Grow(above: remembered) > remembered);
+        Assert.True(age.Increment() <= remembered);
+        Assert.True(age.Increment(above: remembered) > remembered);
     }
 
     [Fact]
@@ -93,11 +93,11 @@ public sealed class DirectoryGenerationTests
     {
         var age = DirectoryGeneration.Load(new SimulatedDisk(1));
 
-        age.Remember(Peer, FirstStart, 5);
+        age.RecordPeer(Peer, FirstStart, 5);
         Assert.Equal((0, 5), (age.HighestBefore(Peer, FirstStart), age.HighestBefore(Peer, SecondStart)));
 
-        age.Remember(Peer, SecondStart, 6);
-        age.Remember(Peer, SecondStart, 9);
+        age.RecordPeer(Peer, SecondStart, 6);
+        age.RecordPeer(Peer, SecondStart, 9);
         Assert.Equal((5, 9), (age.HighestBefore(Peer, SecondStart), age.HighestBefore(Peer, FirstStart)));
         Assert.Equal(0, age.HighestBefore(Guid.NewGuid(), FirstStart));
     }
@@ -107,13 +107,13 @@ public sealed class DirectoryGenerationTests
     {
         var disk = new SimulatedDisk(1);
         var age = DirectoryGeneration.Load(disk);
-        age.Grow();
-        age.Remember(Peer, FirstStart, 7);
+        age.Increment();
+        age.RecordPeer(Peer, FirstStart, 7);
 
         foreach (var state in disk.EnumerateCrashStates(64))
         {
             var found = DirectoryGeneration.Load(state);
-            Assert.Equal((null, 1, 7), (found.Doubt, found.Current, found.HighestBefore(Peer, SecondStart)));
+            Assert.Equal((null, 1, 7), (found.RollbackEvidence, found.Current, found.HighestBefore(Peer, SecondStart)));
         }
     }
 
@@ -121,10 +121,10 @@ public sealed class DirectoryGenerationTests
     public void A_damaged_file_casts_doubt()
     {
         var disk = new SimulatedDisk(1);
-        DirectoryGeneration.Load(disk).Grow();
+        DirectoryGeneration.Load(disk).Increment();
         disk.FlipBit(DirectoryGeneration.Path, 8, 0);
 
-        Assert.Contains("corrupt", DirectoryGeneration.Load(disk).Doubt, StringComparison.Ordinal);
+        Assert.Contains("corrupt", DirectoryGeneration.Load(disk).RollbackEvidence, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -133,9 +133,9 @@ public sealed class DirectoryGenerationTests
         var disk = new SimulatedDisk(1) { CapacityBytes = 0 };
         var age = DirectoryGeneration.Load(disk);
 
-        age.Remember(Peer, FirstStart, 7);
+        age.RecordPeer(Peer, FirstStart, 7);
 
-        Assert.Equal((1, 7), (age.Grow(), age.HighestBefore(Peer, SecondStart)));
+        Assert.Equal((1, 7), (age.Increment(), age.HighestBefore(Peer, SecondStart)));
     }
 
     [Fact]
@@ -143,9 +143,9 @@ public sealed class DirectoryGenerationTests
     {
         var disk = new MemoryDisk();
         var age = DirectoryGeneration.Load(disk);
-        age.Grow();
+        age.Increment();
 
-        Assert.False(age.CanTellCopies);
-        Assert.Null(DirectoryGeneration.Load(disk).Doubt);
+        Assert.False(age.CanDetectCopies);
+        Assert.Null(DirectoryGeneration.Load(disk).RollbackEvidence);
     }
 }

@@ -70,9 +70,9 @@ public sealed class FlusherTests
     {
         var time = new FakeTimeProvider();
         var turns = new FsyncScheduler(time);
-        turns.BeginModest();
-        turns.EndModest(turns.Now);
-        using var flusher = new Flusher(threads: 4) { Turns = turns };
+        turns.BeginLowVolumeSync();
+        turns.EndLowVolumeSync(turns.Now);
+        using var flusher = new Flusher(threads: 4) { FsyncScheduler = turns };
         static Gated Backlog() => new() { BacklogBytes = 1 << 20 };
         using Gated first = Backlog(), second = Backlog(), third = Backlog(), fourth = Backlog(), modest = new();
 
@@ -86,7 +86,7 @@ public sealed class FlusherTests
         Assert.True(second.Entered.WaitOne(Patience));
         Assert.Equal(2, flusher.Waiting);
 
-        time.Advance(FsyncScheduler.Expectation);
+        time.Advance(FsyncScheduler.LowVolumeWindow);
         first.Release.Set();
         Assert.True(third.Entered.WaitOne(Patience) && fourth.Entered.WaitOne(Patience));
     }

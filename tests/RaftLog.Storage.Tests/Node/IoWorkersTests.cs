@@ -82,7 +82,7 @@ public sealed class DiskSpaceMonitorTests
     {
         var monitor = new DiskSpaceMonitor(minFreeBytes: 1024 * MiB);
         Assert.False(monitor.Observe(new DiskSpace(60 * MiB, 64 * MiB)));
-        Assert.Equal(64 * MiB / 20, monitor.RefuseBelow(64 * MiB));
+        Assert.Equal(64 * MiB / 20, monitor.RejectBelow(64 * MiB));
         Assert.True(monitor.Observe(new DiskSpace(3 * MiB, 64 * MiB)));
         Assert.True(monitor.Observe(new DiskSpace(5 * MiB, 64 * MiB)));
     }

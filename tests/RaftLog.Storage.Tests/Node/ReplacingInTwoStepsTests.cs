@@ -85,11 +85,11 @@ public sealed class ReplacingInTwoStepsTests
     {
         var (disk, peer) = (new TwoStepDisk(new SimulatedDisk(1)), Guid.NewGuid());
         var age = DirectoryGeneration.Load(disk);
-        age.Grow();
-        age.Remember(peer, incarnation: Guid.NewGuid(), age: 7);
+        age.Increment();
+        age.RecordPeer(peer, incarnation: Guid.NewGuid(), generation: 7);
 
         var found = DirectoryGeneration.Load(new TwoStepDisk(disk.KilledBetween[DirectoryGeneration.Path]));
-        Assert.Equal((1, 7, null), (found.Current, found.HighestBefore(peer, Guid.NewGuid()), found.Doubt));
+        Assert.Equal((1, 7, null), (found.Current, found.HighestBefore(peer, Guid.NewGuid()), found.RollbackEvidence));
     }
 
     [Fact]

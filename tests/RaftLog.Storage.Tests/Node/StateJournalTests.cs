@@ -60,7 +60,7 @@ public sealed class StateJournalTests
         using var journal = Open(disk, scheduler);
         journal.Save(Group(1), State(3), listener);
         journal.MakeDurable();
-        Assert.Equal((1, true), (journal.SyncedTicket, journal.IsSettled));
+        Assert.Equal((1, true), (journal.SyncedTicket, journal.IsFullySynced));
         Assert.Equal([1], listener.Saved);
 
         journal.Save(Group(1), State(4), listener);

@@ -15,13 +15,13 @@ public sealed class WriteStallPredictorTests : IDisposable
     public void Pumps_write_until_a_thread_waits_for_the_disk_for_long()
     {
         var pace = new WriteStallPredictor(new DirtyPages(Counters), () => _now, threads: 2);
-        pace.Begins(1);
+        pace.FlushStarted(1);
         _now += 249;
         Assert.True(pace.IsFast());
 
         _now += 10;
         Assert.False(pace.IsFast());
-        pace.Ends(1);
+        pace.FlushEnded(1);
         Assert.True(pace.IsFast());
     }
 
@@ -29,10 +29,10 @@ public sealed class WriteStallPredictorTests : IDisposable
     public void A_write_that_slept_is_the_last_for_a_second()
     {
         var pace = new WriteStallPredictor(new DirtyPages(Counters), () => _now, threads: 1);
-        pace.Took(TimeSpan.FromMilliseconds(1));
+        pace.RecordWrite(TimeSpan.FromMilliseconds(1));
         Assert.True(pace.IsFast());
 
-        pace.Took(TimeSpan.FromMilliseconds(60));
+        pace.RecordWrite(TimeSpan.FromMilliseconds(60));
         Assert.False(pace.IsFast());
         _now += 1000;
         Assert.True(pace.IsFast());

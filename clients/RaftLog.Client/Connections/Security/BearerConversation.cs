@@ -26,5 +26,5 @@ internal sealed class BearerConversation(Func<CancellationToken, ValueTask<strin
     }
 
     /// <summary>A broker rejects a token with an error challenge, and fails the exchange after the client acknowledges it (§3.2.3).</summary>
-    public byte[]? Answer(ReadOnlySpan<byte> token) => token.IsEmpty ? null : [(byte)Separator];
+    public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token) => token.IsEmpty ? null : [(byte)Separator];
 }

@@ -11,5 +11,5 @@ internal interface ISaslConversation
 
     /// <summary>Returns the response to a broker challenge, or null if the exchange has completed successfully.</summary>
     /// <exception cref="SaslException">The broker failed verification or sent an invalid challenge.</exception>
-    byte[]? Answer(ReadOnlySpan<byte> token);
+    byte[]? EvaluateChallenge(ReadOnlySpan<byte> token);
 }

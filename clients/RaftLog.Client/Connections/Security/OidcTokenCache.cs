@@ -21,7 +21,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     private long _respondedAt;
 
     /// <summary>The start of the error message for a timeout while waiting for a token.</summary>
-    internal string Silence => $"{endpoint.Name} did not respond";
+    internal string NoResponseMessage => $"{endpoint.Name} did not respond";
 
     /// <summary>True while connections wait for the issuer, and not for their brokers.</summary>
     internal bool IsWaiting => _request is { IsCompleted: false } && CurrentBefore(ExpireAt) is null;
@@ -58,9 +58,9 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
     {
         lock (_gate)
         {
-            var pause = options.RetryBackoffMax;
-            if (_request is { IsCompleted: true, Result: { Token: not null } last } && last.Lifetime / 2 < pause) pause = last.Lifetime / 2;
-            if (_request is null || (_request.IsCompleted && options.TimeProvider.GetElapsedTime(_respondedAt) >= pause)) _request = Task.Run(RefreshAsync);
+            var backoff = options.RetryBackoffMax;
+            if (_request is { IsCompleted: true, Result: { Token: not null } last } && last.Lifetime / 2 < backoff) backoff = last.Lifetime / 2;
+            if (_request is null || (_request.IsCompleted && options.TimeProvider.GetElapsedTime(_respondedAt) >= backoff)) _request = Task.Run(RefreshAsync);
             return _request;
         }
     }
@@ -74,7 +74,7 @@ internal sealed class OidcTokenCache(OidcEndpoint endpoint, RaftLogClientOptions
             if (result.Token is not null) _current = result;
         }
 
-        if (result.Problem is { } problem && CurrentBefore(ExpireAt) is not null) OidcLog.RefreshFailed(_log, problem.Sentence);
+        if (result.Problem is { } problem && CurrentBefore(ExpireAt) is not null) OidcLog.RefreshFailed(_log, problem.Description);
         return result;
     }
 }

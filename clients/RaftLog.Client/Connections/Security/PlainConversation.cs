@@ -9,5 +9,5 @@ internal sealed class PlainConversation(string username, string password) : ISas
 
     public ValueTask<byte[]> BeginAsync(CancellationToken ct) => ValueTask.FromResult(Encoding.UTF8.GetBytes($"\0{username}\0{password}"));
 
-    public byte[]? Answer(ReadOnlySpan<byte> token) => null;
+    public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token) => null;
 }

@@ -13,35 +13,35 @@ internal static class SaslClientAuthenticator
     internal static async Task<TimeSpan?> RunAsync(BrokerConnection connection, ConnectionServices services, CancellationToken ct)
     {
         var timeout = services.Options.RequestTimeout;
-        var conversation = Begin(services.Options.Sasl!, services.Tokens); // checked by the callers
-        await ChooseAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
+        var conversation = CreateConversation(services.Options.Sasl!, services.Tokens); // checked by the callers
+        await HandshakeAsync(connection, conversation.Mechanism, timeout, ct).ConfigureAwait(false);
         var lifetimeMs = 0L;
         try
         {
             for (var token = await BeginAsync(connection, conversation, services, ct).ConfigureAwait(false); token is not null;)
             {
-                using var answer = await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
+                using var response = await connection.CallAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(
                     new SaslAuthenticateRequest { AuthBytes = token }, timeout, ct).ConfigureAwait(false);
-                var body = answer.Body;
+                var body = response.Body;
                 if (body.ErrorCode != ErrorCode.None)
                 {
                     if (conversation is BearerConversation { Token: { } rejected }) services.Tokens?.Reject(rejected);
-                    throw Refused(connection, body.ErrorCode, body.ErrorMessage);
+                    throw Rejected(connection, body.ErrorCode, body.ErrorMessage);
                 }
 
-                token = conversation.Answer(body.AuthBytes.Span);
+                token = conversation.EvaluateChallenge(body.AuthBytes.Span);
                 lifetimeMs = body.SessionLifetimeMs;
             }
         }
         catch (SaslException e)
         {
-            throw Refused(connection, ErrorCode.SaslAuthenticationFailed, e.Message);
+            throw Rejected(connection, ErrorCode.SaslAuthenticationFailed, e.Message);
         }
 
         return lifetimeMs > 0 ? TimeSpan.FromMilliseconds(Math.Min(lifetimeMs, int.MaxValue)) : null;
     }
 
-    private static ISaslConversation Begin(SaslOptions options, OidcTokenCache? tokens) => options.Mechanism switch
+    private static ISaslConversation CreateConversation(SaslOptions options, OidcTokenCache? tokens) => options.Mechanism switch
     {
         // Validation guarantees that each mechanism's options are set.
         SaslMechanism.Plain => new PlainConversation(options.Username!, options.Password!),
@@ -51,18 +51,18 @@ internal static class SaslClientAuthenticator
         _ => new ScramConversation("SCRAM-SHA-512", HashAlgorithmName.SHA512, options.Username!, options.Password!, ScramConversation.NewNonce()),
     };
 
-    private static async Task ChooseAsync(BrokerConnection connection, string mechanism, TimeSpan timeout, CancellationToken ct)
+    private static async Task HandshakeAsync(BrokerConnection connection, string mechanism, TimeSpan timeout, CancellationToken ct)
     {
         const string NoSasl = "This listener does not use SASL.";
         const string UsePort = "Leave Sasl out of the client's options, or use the address of a SASL listener.";
         if (!connection.Versions.TryChoose(ApiKey.SaslHandshake, out _, out _)) throw Failure(connection, ErrorCode.UnsupportedSaslMechanism, NoSasl, UsePort);
-        using var answer = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
+        using var response = await connection.CallAsync<SaslHandshakeRequest, SaslHandshakeResponse>(
             new SaslHandshakeRequest { Mechanism = mechanism }, timeout, ct).ConfigureAwait(false);
-        var body = answer.Body;
+        var body = response.Body;
         if (body.ErrorCode == ErrorCode.None) return;
         if (body.ErrorCode == ErrorCode.IllegalSaslState) throw Failure(connection, body.ErrorCode, NoSasl, UsePort);
         var offered = body.Mechanisms.Count == 0 ? "" : $" Enabled mechanisms: {string.Join(", ", body.Mechanisms)}.";
-        throw Refused(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}");
+        throw Rejected(connection, body.ErrorCode, $"The listener does not accept {mechanism}.{offered}");
     }
 
     private static async Task<byte[]?> BeginAsync(
@@ -70,11 +70,11 @@ internal static class SaslClientAuthenticator
     {
         var options = services.Options;
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         try
         {
             // All callers of this connection wait here. Enforce the timeout even if the provider ignores cancellation.
-            return await conversation.BeginAsync(either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+            return await conversation.BeginAsync(linked.Token).AsTask().WaitAsync(linked.Token).ConfigureAwait(false);
         }
         catch (CallFailedException e)
         {
@@ -84,14 +84,14 @@ internal static class SaslClientAuthenticator
         {
             // Thrown by application code. Do not quote its message, which may contain a secret.
             var detail = limit.IsCancellationRequested
-                ? $"{services.Tokens?.Silence ?? "Sasl.TokenProvider returned no token"} within {options.ConnectTimeout.TotalSeconds} s."
+                ? $"{services.Tokens?.NoResponseMessage ?? "Sasl.TokenProvider returned no token"} within {options.ConnectTimeout.TotalSeconds} s."
                 : $"Sasl.TokenProvider failed with {e.GetType().Name}.";
             var problem = new Problem(ErrorCode.NetworkException, connection.Address.ToString(), detail, e);
             throw new CallFailedException(problem, mayHaveArrived: false);
         }
     }
 
-    private static CallFailedException Refused(BrokerConnection connection, ErrorCode code, string? detail) => Failure(connection, code, detail, Remedy);
+    private static CallFailedException Rejected(BrokerConnection connection, ErrorCode code, string? detail) => Failure(connection, code, detail, Remedy);
 
     private static CallFailedException Failure(BrokerConnection connection, ErrorCode code, string? detail, string remedy) =>
         new(new Problem(code, connection.Address.ToString(), detail, Remedy: remedy), mayHaveArrived: false);

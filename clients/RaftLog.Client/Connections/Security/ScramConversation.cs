@@ -22,44 +22,44 @@ internal sealed class ScramConversation(string mechanism, HashAlgorithmName hash
 
     private const string Header = "n,,";
 
-    private readonly string _first = $"n={username.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}";
+    private readonly string _clientFirstBare = $"n={username.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal)},r={nonce}";
     private byte[]? _serverSignature;
-    private bool _isOver;
+    private bool _isEnded;
 
     public string Mechanism => mechanism;
 
-    public ValueTask<byte[]> BeginAsync(CancellationToken ct) => ValueTask.FromResult(Encoding.UTF8.GetBytes(Header + _first));
+    public ValueTask<byte[]> BeginAsync(CancellationToken ct) => ValueTask.FromResult(Encoding.UTF8.GetBytes(Header + _clientFirstBare));
 
-    public byte[]? Answer(ReadOnlySpan<byte> token)
+    public byte[]? EvaluateChallenge(ReadOnlySpan<byte> token)
     {
         var message = Encoding.UTF8.GetString(token);
-        if (_serverSignature is null) return Prove(message);
-        var isProven = !_isOver && TryDecode(Attribute(message, 0, 'v'), out var signature) && CryptographicOperations.FixedTimeEquals(signature, _serverSignature);
-        _isOver = true;
-        return isProven ? null : throw new SaslException("The SCRAM server signature is invalid, so the broker may be an impostor.");
+        if (_serverSignature is null) return CreateClientFinal(message);
+        var isVerified = !_isEnded && TryDecode(Attribute(message, 0, 'v'), out var signature) && CryptographicOperations.FixedTimeEquals(signature, _serverSignature);
+        _isEnded = true;
+        return isVerified ? null : throw new SaslException("The SCRAM server signature is invalid, so the broker may be an impostor.");
     }
 
     /// <summary>A nonce for one exchange.</summary>
     internal static string NewNonce() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(24));
 
-    private byte[] Prove(string serverFirst)
+    private byte[] CreateClientFinal(string serverFirst)
     {
-        var theirs = Attribute(serverFirst, 0, 'r');
-        var isSound = theirs.Length > nonce.Length && theirs.StartsWith(nonce, StringComparison.Ordinal);
-        if (!isSound | !TryDecode(Attribute(serverFirst, 1, 's'), out var salt)
+        var serverNonce = Attribute(serverFirst, 0, 'r');
+        var isValid = serverNonce.Length > nonce.Length && serverNonce.StartsWith(nonce, StringComparison.Ordinal);
+        if (!isValid | !TryDecode(Attribute(serverFirst, 1, 's'), out var salt)
             | !int.TryParse(Attribute(serverFirst, 2, 'i'), NumberStyles.None, CultureInfo.InvariantCulture, out var iterations))
             throw new SaslException($"The broker's response is not a valid {mechanism} message.");
         if (iterations is < IterationsMin or > IterationsMax)
             throw new SaslException($"The broker requires {iterations} iterations; the client supports {IterationsMin} to {IterationsMax}.");
 
-        var bare = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Header))},r={theirs}";
-        var signed = Encoding.UTF8.GetBytes($"{_first},{serverFirst},{bare}");
+        var finalWithoutProof = $"c={Convert.ToBase64String(Encoding.UTF8.GetBytes(Header))},r={serverNonce}";
+        var authMessage = Encoding.UTF8.GetBytes($"{_clientFirstBare},{serverFirst},{finalWithoutProof}");
         var salted = ScramKeyDerivation.SaltPassword(hash, Encoding.UTF8.GetBytes(password), salt, iterations);
         var (clientKey, storedKey, serverKey) = ScramKeyDerivation.DeriveKeys(hash, salted);
-        var proof = CryptographicOperations.HmacData(hash, storedKey, signed);
+        var proof = CryptographicOperations.HmacData(hash, storedKey, authMessage);
         for (var i = 0; i < proof.Length; i++) proof[i] ^= clientKey[i];
-        _serverSignature = CryptographicOperations.HmacData(hash, serverKey, signed);
-        return Encoding.UTF8.GetBytes($"{bare},p={Convert.ToBase64String(proof)}");
+        _serverSignature = CryptographicOperations.HmacData(hash, serverKey, authMessage);
+        return Encoding.UTF8.GetBytes($"{finalWithoutProof},p={Convert.ToBase64String(proof)}");
     }
 
     /// <summary>Returns the value of the attribute at a fixed index, or an empty string if the name does not match.</summary>

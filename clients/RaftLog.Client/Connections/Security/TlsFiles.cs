@@ -29,12 +29,12 @@ internal static class TlsFiles
         return Trust(options.CaProvider is null ? nameof(options.CaCertificates) : nameof(options.CaProvider), "the given collection", () => given);
 
         TlsTrust Trust(string option, string source, Func<X509Certificate2Collection> read) =>
-            new(Reading($"{path}.{option}", source, read), source, $"{path}.{option}");
+            new(ReadOrThrow($"{path}.{option}", source, read), source, $"{path}.{option}");
     }
 
     /// <summary>Loads the client certificate with its key and chain. Returns null if none is configured.</summary>
     /// <exception cref="TlsFileException">The source is unreadable or invalid.</exception>
-    internal static SslStreamCertificateContext? ReadOwn(TlsOptions options)
+    internal static SslStreamCertificateContext? ReadClientCertificate(TlsOptions options)
     {
         if (options.CertificateFile is { } file) return Own(nameof(options.CertificateFile), file, () => ReadFile(file, options));
         if (options.CertificatePem is { } pem)
@@ -50,11 +50,11 @@ internal static class TlsFiles
             given.HasPrivateKey ? (CertificateLoader.WithStoredKey(given), []) : throw new CryptographicException("it has no private key"));
 
         SslStreamCertificateContext Own(string option, string source, Func<(X509Certificate2, X509Certificate2Collection)> read) =>
-            Reading($"Tls.{option}", source, () =>
+            ReadOrThrow($"Tls.{option}", source, () =>
             {
-                var (own, others) = read();
-                if (options.IntermediateCertificates is { } intermediates) others.AddRange(intermediates);
-                return SslStreamCertificateContext.Create(own, others, offline: true);
+                var (leaf, chain) = read();
+                if (options.IntermediateCertificates is { } intermediates) chain.AddRange(intermediates);
+                return SslStreamCertificateContext.Create(leaf, chain, offline: true);
             });
     }
 
@@ -70,13 +70,13 @@ internal static class TlsFiles
 
     private static (X509Certificate2 Own, X509Certificate2Collection Others) ReadPem(string certificates, string key, string keyName, string? password)
     {
-        var others = CertificateLoader.LoadPem(certificates);
-        others.RemoveAt(0);
+        var chain = CertificateLoader.LoadPem(certificates);
+        chain.RemoveAt(0);
         if (password is null && CertificateLoader.IsEncryptedKey(key)) throw new CryptographicException($"{keyName} is encrypted: set Tls.KeyPassword");
-        return (CertificateLoader.WithStoredKey(CertificateLoader.LoadPemWithKey(certificates, key, password)), others);
+        return (CertificateLoader.WithStoredKey(CertificateLoader.LoadPemWithKey(certificates, key, password)), chain);
     }
 
-    private static T Reading<T>(string option, string source, Func<T> read)
+    private static T ReadOrThrow<T>(string option, string source, Func<T> read)
     {
         try
         {

@@ -34,7 +34,7 @@ internal static class TlsProviders
         // Null would mean the machine's CAs, or no client certificate.
         return result ?? throw Failure("returned null", null);
 
-        CallFailedException Failure(string what, Exception? cause) =>
-            new(new Problem(ErrorCode.NetworkException, address.ToString(), $"Tls.{option} {what}.", cause), mayHaveArrived: false);
+        CallFailedException Failure(string operation, Exception? cause) =>
+            new(new Problem(ErrorCode.NetworkException, address.ToString(), $"Tls.{option} {operation}.", cause), mayHaveArrived: false);
     }
 }

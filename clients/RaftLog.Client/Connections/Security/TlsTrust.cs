@@ -13,7 +13,7 @@ namespace RaftLog.Client.Connections.Security;
 /// <param name="option">The option that sets them, for messages.</param>
 internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? source, string option)
 {
-    private const X509ChainStatusFlags LeadsNowhere = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
+    private const X509ChainStatusFlags UntrustedChain = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain;
 
     /// <summary>
     /// Creates the chain policy. Downloads are disabled, so that an unauthenticated peer cannot make the client fetch arbitrary URLs.
@@ -35,7 +35,7 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
     /// <param name="errors">The errors from chain building and host name verification.</param>
     internal (string Detail, string Remedy)? ProblemWith(string name, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (certificate is not X509Certificate2 own || chain is null) return ("The broker presented no certificate.", "Check the broker's TLS settings.");
+        if (certificate is not X509Certificate2 leaf || chain is null) return ("The broker presented no certificate.", "Check the broker's TLS settings.");
         var setAuthority = $"Set {option} to the CA that issued it.";
         var store = source ?? "this machine's trust store";
         if (!IsAnchored(chain))
@@ -47,18 +47,18 @@ internal sealed class TlsTrust(X509Certificate2Collection? authorities, string? 
 
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
-            var reasons = chain.ChainStatus.Where(static s => (s.Status & LeadsNowhere) == 0).Select(static s => s.StatusInformation.Trim().TrimEnd('.'));
+            var reasons = chain.ChainStatus.Where(static s => (s.Status & UntrustedChain) == 0).Select(static s => s.StatusInformation.Trim().TrimEnd('.'));
             return ($"The broker's certificate is not valid: {string.Join(", ", reasons.Distinct())}.", "Renew it, or correct this machine's clock.");
         }
 
         return errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-            ? ($"Hostname verification failed: the broker's certificate is not for {name}, but for {NamesOf(own)}.", "Connect with a name from the certificate, or set Tls.ServerName to one if you know that this is the broker.")
+            ? ($"Hostname verification failed: the broker's certificate is not for {name}, but for {NamesOf(leaf)}.", "Connect with a name from the certificate, or set Tls.ServerName to one if you know that this is the broker.")
             : null;
     }
 
     /// <summary>Compares raw bytes, because .NET certificate equality uses only the issuer and serial number, which can be forged.</summary>
     private bool IsAnchored(X509Chain chain) => authorities is null
-        ? !chain.ChainStatus.Any(static s => (s.Status & LeadsNowhere) != 0)
+        ? !chain.ChainStatus.Any(static s => (s.Status & UntrustedChain) != 0)
         : chain.ChainElements.Any(e => authorities.Any(a => a.RawDataMemory.Span.SequenceEqual(e.Certificate.RawDataMemory.Span)));
 
     private static string NamesOf(X509Certificate2 certificate)

@@ -20,17 +20,17 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     private IReadOnlyList<string> _topics = settings.Topics;
     private bool _hasNewTopics;
     private List<GroupSubscription> _members = [];
-    private Dictionary<string, int> _sizes = [];
+    private Dictionary<string, int> _partitionCounts = [];
     private List<string> _missing = [];
     private HashSet<GroupPartition> _claimed = [];
     private string _memberId = "";
     private int _generation = -1;
     private string? _assignor;
     private Phase _phase;
-    private bool _leads;
+    private bool _isLeader;
     private bool _assigns;
     private bool _isLeaving;
-    private bool _isLeavingForGood;
+    private bool _isLeavingPermanently;
 
     private enum Phase
     {
@@ -40,9 +40,9 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         Releasing,
     }
 
-    public GroupTarget Target { get; private set; } = GroupTarget.Nothing();
+    public TargetAssignment Target { get; private set; } = TargetAssignment.Empty();
 
-    public CommitIdentity? Stamp => _generation >= 0 ? new CommitIdentity(_memberId, _generation) : null;
+    public CommitIdentity? Identity => _generation >= 0 ? new CommitIdentity(_memberId, _generation) : null;
 
     public TimeSpan Interval { get; } = settings.SessionTimeout / 15;
 
@@ -51,82 +51,82 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
     public bool HasLeft { get; private set; }
 
     /// <summary>True while it rejoins without any partitions.</summary>
-    internal bool IsJoiningEmptyHanded => _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
+    internal bool IsJoiningWithoutPartitions => _phase is Phase.Joining or Phase.Syncing && _ownership.With(Target).Count == 0;
 
     /// <summary>True if its next request is a join.</summary>
     internal bool IsAboutToJoin => _phase == Phase.Joining && !_isLeaving && !Target.IsLost;
 
     public void Subscribe(IReadOnlyList<string> topics) => (_topics, _hasNewTopics) = (topics, true);
 
-    public IWireMessage? Next(bool isDue)
+    public IWireMessage? NextRequest(bool isDue)
     {
         if (HasLeft) return null;
         if (_isLeaving)
         {
             // A static member does not leave on shutdown, so it keeps its assignment until its session expires.
-            if (_memberId.Length > 0 && (settings.InstanceId is null || !_isLeavingForGood))
+            if (_memberId.Length > 0 && (settings.InstanceId is null || !_isLeavingPermanently))
                 return new LeaveGroupRequest { GroupId = settings.GroupId, Members = [new() { MemberId = _memberId, GroupInstanceId = settings.InstanceId }] };
-            Depart();
+            CompleteLeave();
             return null;
         }
 
         if (Target.IsLost) return null;
-        if (_phase == Phase.Stable && (_hasNewTopics || (_leads && Sizes().Any(s => _sizes[s.Key] != s.Value)))) Rebalance();
+        if (_phase == Phase.Stable && (_hasNewTopics || (_isLeader && PartitionCounts().Any(s => _partitionCounts[s.Key] != s.Value)))) Rebalance();
         return _phase switch
         {
             Phase.Joining => Join(),
             Phase.Syncing => Sync(),
-            _ => isDue ? Beat() : null,
+            _ => isDue ? CreateHeartbeat() : null,
         };
     }
 
-    public Problem? Receive(IWireMessage answer)
+    public Problem? Receive(IWireMessage message)
     {
-        if (_isLeaving && answer is LeaveGroupResponse)
+        if (_isLeaving && message is LeaveGroupResponse)
         {
-            Depart();
+            CompleteLeave();
             return null;
         }
 
-        return answer switch
+        return message switch
         {
-            JoinGroupResponse joined => TakeJoined(joined),
-            SyncGroupResponse synced => TakeSynced(synced),
-            HeartbeatResponse beat => Judge(beat.ErrorCode),
+            JoinGroupResponse joined => HandleJoinResponse(joined),
+            SyncGroupResponse synced => HandleSyncResponse(synced),
+            HeartbeatResponse heartbeat => HandleError(heartbeat.ErrorCode),
             _ => null,
         };
     }
 
-    public void Miss()
+    public void OnRequestFailed()
     {
         // Nothing to do: a retried JoinGroup or SyncGroup gets the same response, or an error that triggers a rejoin.
     }
 
-    public void Expire() => Lose();
+    public void Expire() => ResetMembership();
 
-    public GroupTarget Pursue()
+    public TargetAssignment BeginReconciliation()
     {
-        _ownership.Pursue(Target);
+        _ownership.BeginReconciliation(Target);
         return Target;
     }
 
-    public void Hold(GroupTarget reached, IReadOnlyCollection<GroupPartition> held)
+    public void ReportOwned(TargetAssignment reconciled, IReadOnlyCollection<GroupPartition> ownedPartitions)
     {
         if (Target.IsLost)
         {
-            if (!ReferenceEquals(reached, Target)) return;
-            Target = GroupTarget.Nothing();
+            if (!ReferenceEquals(reconciled, Target)) return;
+            Target = TargetAssignment.Empty();
         }
 
-        _ownership.Held = held;
-        if (_phase == Phase.Releasing && ReferenceEquals(reached, Target) && held.Count == 0) _phase = Phase.Joining;
+        _ownership.Owned = ownedPartitions;
+        if (_phase == Phase.Releasing && ReferenceEquals(reconciled, Target) && ownedPartitions.Count == 0) _phase = Phase.Joining;
         RejoinIfReleased();
     }
 
-    public void Leave(bool isForGood)
+    public void Leave(bool isPermanent)
     {
         _isLeaving = true;
-        _isLeavingForGood |= isForGood;
+        _isLeavingPermanently |= isPermanent;
     }
 
     private JoinGroupRequest Join()
@@ -157,22 +157,22 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
             ProtocolType = "consumer",
             ProtocolName = _assignor,
         };
-        if (!_leads) return request;
-        _sizes = Sizes();
-        _missing = [.. _sizes.Where(static s => s.Value == 0).Select(static s => s.Key)];
+        if (!_isLeader) return request;
+        _partitionCounts = PartitionCounts();
+        _missing = [.. _partitionCounts.Where(static s => s.Value == 0).Select(static s => s.Key)];
         if (!_assigns) return request;
         var assignment = _assignor == StickyAssignor.Name ? StickyAssignor.Assign(_members, SizeOf) : RangeAssignor.Assign(_members, SizeOf);
         foreach (var (member, partitions) in assignment)
             request.Assignments.Add(new SyncGroupRequest.AssignmentRow { MemberId = member, Assignment = GroupAssignment.Encode(partitions) });
         return request;
 
-        int SizeOf(string topic) => _sizes[topic];
+        int SizeOf(string topic) => _partitionCounts[topic];
     }
 
-    private HeartbeatRequest Beat() =>
+    private HeartbeatRequest CreateHeartbeat() =>
         new() { GroupId = settings.GroupId, MemberId = _memberId, GenerationId = _generation, GroupInstanceId = settings.InstanceId };
 
-    private Problem? TakeJoined(JoinGroupResponse joined)
+    private Problem? HandleJoinResponse(JoinGroupResponse joined)
     {
         switch (joined.ErrorCode)
         {
@@ -181,34 +181,34 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
                 return null;
             case ErrorCode.None:
                 (_memberId, _generation, _assignor) = (joined.MemberId, joined.GenerationId, joined.ProtocolName);
-                _leads = joined.Leader == joined.MemberId;
+                _isLeader = joined.Leader == joined.MemberId;
 
                 // A returning static leader skips the assignment and only monitors topic metadata (KIP-814).
-                _assigns = _leads && !joined.SkipAssignment;
+                _assigns = _isLeader && !joined.SkipAssignment;
                 _members = [.. joined.Members.Select(GroupSubscription.Decode)];
                 _missing = [.. _members.SelectMany(static m => m.Topics).Distinct(StringComparer.Ordinal).Where(t => !view().Topics.ContainsKey(t))];
                 _phase = Phase.Syncing;
                 return null;
             default:
-                return Judge(joined.ErrorCode);
+                return HandleError(joined.ErrorCode);
         }
     }
 
-    private Problem? TakeSynced(SyncGroupResponse synced)
+    private Problem? HandleSyncResponse(SyncGroupResponse synced)
     {
-        if (synced.ErrorCode != ErrorCode.None) return Judge(synced.ErrorCode);
+        if (synced.ErrorCode != ErrorCode.None) return HandleError(synced.ErrorCode);
         _phase = Phase.Stable;
         var partitions = GroupAssignment.Decode(synced.Assignment);
-        if (!partitions.SetEquals(Target.Partitions)) Target = new GroupTarget(partitions);
+        if (!partitions.SetEquals(Target.Partitions)) Target = new TargetAssignment(partitions);
         RejoinIfReleased();
 
         // A restarted static member gets its old assignment, even if its pattern now matches other topics. A sole member must detect that itself.
         if (settings is { Pattern: not null, InstanceId: not null } && !_assigns && _members.Count == 1)
-            _hasNewTopics |= !partitions.Select(static p => p.Topic).ToHashSet().SetEquals(_sizes.Where(static s => s.Value > 0).Select(static s => s.Key));
+            _hasNewTopics |= !partitions.Select(static p => p.Topic).ToHashSet().SetEquals(_partitionCounts.Where(static s => s.Value > 0).Select(static s => s.Key));
         return null;
     }
 
-    private Problem? Judge(ErrorCode code)
+    private Problem? HandleError(ErrorCode code)
     {
         switch (code)
         {
@@ -218,13 +218,13 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
                 Rebalance();
                 return null;
             case ErrorCode.UnknownMemberId or ErrorCode.IllegalGeneration:
-                var isStranger = code == ErrorCode.UnknownMemberId;
-                Lose();
-                if (isStranger) _memberId = "";
+                var isUnknownMember = code == ErrorCode.UnknownMemberId;
+                ResetMembership();
+                if (isUnknownMember) _memberId = "";
                 return null;
             case ErrorCode.FencedInstanceId:
                 // Another consumer has taken over this instance id and its partitions.
-                Lose();
+                ResetMembership();
                 _memberId = "";
                 return new Problem(code);
             default:
@@ -242,7 +242,7 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         }
 
         _phase = Phase.Releasing;
-        Target = GroupTarget.Nothing();
+        Target = TargetAssignment.Empty();
     }
 
     /// <summary>
@@ -253,23 +253,23 @@ internal sealed class ClassicProtocolMember(GroupSettings settings, Func<Cluster
         if (_phase == Phase.Stable && _isCooperative && !_claimed.IsSubsetOf(_ownership.With(Target))) _phase = Phase.Joining;
     }
 
-    private void Depart()
+    private void CompleteLeave()
     {
         _isLeaving = false;
-        HasLeft = _isLeavingForGood;
+        HasLeft = _isLeavingPermanently;
         _memberId = "";
-        Lose();
+        ResetMembership();
     }
 
-    private void Lose()
+    private void ResetMembership()
     {
-        (_phase, _generation, _leads, _members, _missing) = (Phase.Joining, -1, false, [], []);
+        (_phase, _generation, _isLeader, _members, _missing) = (Phase.Joining, -1, false, [], []);
         _ownership.Clear();
-        Target = GroupTarget.Lost();
+        Target = TargetAssignment.Lost();
     }
 
     /// <summary>Returns the partition count of each subscribed topic. The leader triggers a rebalance when a count changes.</summary>
-    private Dictionary<string, int> Sizes()
+    private Dictionary<string, int> PartitionCounts()
     {
         var topics = view().Topics;
         return _members.SelectMany(static m => m.Topics).Distinct(StringComparer.Ordinal)

@@ -13,21 +13,21 @@ internal static class StickyAssignor
     internal static Dictionary<string, List<TopicPartition>> Assign(IReadOnlyList<GroupSubscription> members, Func<string, int> partitionsOf)
     {
         var loads = members.ToDictionary(static m => m.MemberId, static _ => 0);
-        var readers = members.OrderBy(static m => m.MemberId, StringComparer.Ordinal)
+        var subscribers = members.OrderBy(static m => m.MemberId, StringComparer.Ordinal)
             .SelectMany(static m => m.Topics.Distinct(StringComparer.Ordinal), static (m, topic) => (Topic: topic, m.MemberId))
             .GroupBy(static r => r.Topic, static r => r.MemberId)
             .ToDictionary(static t => t.Key, static t => t.ToArray());
-        var all = readers.Keys.Order(StringComparer.Ordinal).SelectMany(t => Enumerable.Range(0, partitionsOf(t)), static (t, p) => new TopicPartition(t, p)).ToList();
+        var all = subscribers.Keys.Order(StringComparer.Ordinal).SelectMany(t => Enumerable.Range(0, partitionsOf(t)), static (t, p) => new TopicPartition(t, p)).ToList();
 
         var owners = FindOwners(members);
         var next = new Dictionary<TopicPartition, string>();
         foreach (var partition in all)
         {
-            if (owners.TryGetValue(partition, out var owner) && readers[partition.Topic].Contains(owner)) Give(partition, owner);
+            if (owners.TryGetValue(partition, out var owner) && subscribers[partition.Topic].Contains(owner)) AssignTo(partition, owner);
         }
 
-        foreach (var partition in all.Where(p => !next.ContainsKey(p))) Give(partition, Idlest(partition));
-        while (Level())
+        foreach (var partition in all.Where(p => !next.ContainsKey(p))) AssignTo(partition, LeastLoaded(partition));
+        while (Balance())
         {
             // Terminates, because each step reduces the imbalance.
         }
@@ -40,23 +40,23 @@ internal static class StickyAssignor
 
         return assignment;
 
-        void Give(TopicPartition partition, string member)
+        void AssignTo(TopicPartition partition, string member)
         {
             next[partition] = member;
             loads[member]++;
         }
 
-        string Idlest(TopicPartition partition) => readers[partition.Topic].MinBy(m => loads[m])!; // every topic here has subscribers
+        string LeastLoaded(TopicPartition partition) => subscribers[partition.Topic].MinBy(m => loads[m])!; // every topic here has subscribers
 
-        bool Level()
+        bool Balance()
         {
             var hasMoved = false;
             foreach (var partition in all)
             {
-                var (from, to) = (next[partition], Idlest(partition));
+                var (from, to) = (next[partition], LeastLoaded(partition));
                 if (loads[from] <= loads[to] + 1) continue;
                 loads[from]--;
-                Give(partition, to);
+                AssignTo(partition, to);
                 hasMoved = true;
             }
 

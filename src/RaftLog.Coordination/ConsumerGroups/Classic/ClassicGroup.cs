@@ -14,7 +14,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
 {
     private readonly OrderedDictionary<string, ClassicMember> _members = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _staticMembers = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, int> _offeredBy = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _supportedProtocols = new(StringComparer.Ordinal);
     private StoredClassicGroup? _stored;
     private HashSet<string>? _subscribedTopics;
 
@@ -57,20 +57,20 @@ internal sealed class ClassicGroup(string id) : Group(id)
     internal int InitialDelayLeftMs { get; set; }
 
     /// <summary>True if a member has joined since the initial rebalance delay was last started or extended.</summary>
-    internal bool SomebodyJoined { get; set; }
+    internal bool NewMemberAdded { get; set; }
 
     /// <summary>The persisted group metadata; null if the group only has offsets.</summary>
     internal StoredClassicGroup? StoredGroup => _stored;
 
-    internal override bool IsDeserted => State == ClassicGroupState.Empty && PendingMembers.Count == 0;
+    internal override bool IsEmpty => State == ClassicGroupState.Empty && PendingMembers.Count == 0;
 
     internal override bool IsRebalancing => State is ClassicGroupState.PreparingRebalance or ClassicGroupState.CompletingRebalance;
 
     internal bool IsConsumerGroup => MemberType == EmbeddedConsumerProtocol.ProtocolType;
 
-    internal int JoinsAwaited => _members.Values.Count(static member => member.AwaitingJoin is not null);
+    internal int MembersAwaitingJoin => _members.Values.Count(static member => member.AwaitingJoin is not null);
 
-    internal bool HasEverybodyJoined => PendingMembers.Count == 0 && _members.Values.All(static member => member.AwaitingJoin is not null);
+    internal bool HasAllMembersJoined => PendingMembers.Count == 0 && _members.Values.All(static member => member.AwaitingJoin is not null);
 
     /// <summary>The largest rebalance timeout of any member.</summary>
     internal int RebalanceTimeoutMs => _members.Count == 0 ? 0 : _members.Values.Max(static member => member.RebalanceTimeoutMs);
@@ -128,7 +128,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
     internal bool Supports(string memberType, ImmutableArray<MemberProtocol> protocols)
     {
         if (State == ClassicGroupState.Empty) return memberType.Length > 0 && !protocols.IsEmpty;
-        return memberType == MemberType && protocols.Any(offered => _offeredBy.GetValueOrDefault(offered.Name) == _members.Count);
+        return memberType == MemberType && protocols.Any(offered => _supportedProtocols.GetValueOrDefault(offered.Name) == _members.Count);
     }
 
     internal void Add(ClassicMember member, string memberType)
@@ -141,9 +141,9 @@ internal sealed class ClassicGroup(string id) : Group(id)
 
     internal void Update(ClassicMember member, ImmutableArray<MemberProtocol> protocols, int rebalanceTimeoutMs, int sessionTimeoutMs)
     {
-        CountOffers(member, -1);
+        CountSupportedProtocols(member, -1);
         (member.Protocols, member.RebalanceTimeoutMs, member.SessionTimeoutMs) = (protocols, rebalanceTimeoutMs, sessionTimeoutMs);
-        CountOffers(member, +1);
+        CountSupportedProtocols(member, +1);
     }
 
     internal ClassicMember? Remove(string memberId)
@@ -151,7 +151,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         PendingMembers.Remove(memberId);
         PendingSync.Remove(memberId);
         if (!_members.Remove(memberId, out var member)) return null;
-        CountOffers(member, -1);
+        CountSupportedProtocols(member, -1);
         if (member.InstanceId is { } instanceId) _staticMembers.Remove(instanceId);
         if (IsLeader(memberId)) LeaderId = _members.Count == 0 ? null : _members.GetAt(0).Key;
         return member;
@@ -199,17 +199,17 @@ internal sealed class ClassicGroup(string id) : Group(id)
         var votes = new OrderedDictionary<string, int>(StringComparer.Ordinal);
         foreach (var offered in _members.GetAt(0).Value.Protocols)
         {
-            if (_offeredBy[offered.Name] == _members.Count) votes.TryAdd(offered.Name, 0);
+            if (_supportedProtocols[offered.Name] == _members.Count) votes.TryAdd(offered.Name, 0);
         }
 
         foreach (var member in _members.Values) votes[member.Protocols.First(offered => votes.ContainsKey(offered.Name)).Name]++;
         return votes.MaxBy(static vote => vote.Value).Key;
     }
 
-    internal void Enter(ClassicGroupState state, long nowUnixMs) => (PreviousState, State, SinceMs) = (State, state, nowUnixMs);
+    internal void TransitionTo(ClassicGroupState state, long nowUnixMs) => (PreviousState, State, SinceMs) = (State, state, nowUnixMs);
 
-    /// <summary>Undoes <see cref="Enter"/>.</summary>
-    internal void Reenter(ClassicGroupState state, ClassicGroupState previous, long sinceMs) => (State, PreviousState, SinceMs) = (state, previous, sinceMs);
+    /// <summary>Undoes <see cref="TransitionTo"/>.</summary>
+    internal void RevertTransition(ClassicGroupState state, ClassicGroupState previous, long sinceMs) => (State, PreviousState, SinceMs) = (state, previous, sinceMs);
 
     /// <summary>Starts the next generation with the current members.</summary>
     internal void BeginGeneration(long nowUnixMs)
@@ -218,7 +218,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
         PendingSync.Clear();
         ProtocolName = _members.Count == 0 ? null : SelectProtocol();
         _subscribedTopics = ReadSubscriptions();
-        Enter(_members.Count == 0 ? ClassicGroupState.Empty : ClassicGroupState.CompletingRebalance, nowUnixMs);
+        TransitionTo(_members.Count == 0 ? ClassicGroupState.Empty : ClassicGroupState.CompletingRebalance, nowUnixMs);
     }
 
     /// <summary>The group's record, with the assignments its members hold.</summary>
@@ -267,7 +267,7 @@ internal sealed class ClassicGroup(string id) : Group(id)
     /// <summary>If the consumers' subscriptions cannot be parsed, the group counts as subscribed to every topic.</summary>
     internal override bool IsSubscribedTo(string topic) => _subscribedTopics?.Contains(topic) ?? IsConsumerGroup;
 
-    internal override long? ExpiresFrom(CommittedOffset committed)
+    internal override long? RetentionStartMs(CommittedOffset committed)
     {
         // KIP-211: for an empty group, retention starts when the last member left. For a group with members it starts at the commit, and applies only
         // to topics that are no longer subscribed.
@@ -276,14 +276,14 @@ internal sealed class ClassicGroup(string id) : Group(id)
         return State == ClassicGroupState.Stable && _subscribedTopics is not null ? committed.CommittedAtMs : null;
     }
 
-    internal override void AppendEnd(GroupDecision decision) => decision.Append(new ClassicGroupRecord(Id, null));
+    internal override void AppendTombstones(GroupDecision decision) => decision.Append(new ClassicGroupRecord(Id, null));
 
     internal override IEnumerable<GroupRecord> Stored()
     {
         if (_stored is not null) yield return new ClassicGroupRecord(Id, _stored);
     }
 
-    internal override IEnumerable<IRequestHandle> TakeWaiting()
+    internal override IEnumerable<IRequestHandle> DrainPendingRequests()
     {
         foreach (var member in _members.Values)
         {
@@ -297,17 +297,17 @@ internal sealed class ClassicGroup(string id) : Group(id)
     {
         _members.Add(member.Id, member);
         if (member.InstanceId is { } instanceId) _staticMembers[instanceId] = member.Id;
-        CountOffers(member, +1);
+        CountSupportedProtocols(member, +1);
     }
 
-    private void CountOffers(ClassicMember member, int change)
+    private void CountSupportedProtocols(ClassicMember member, int change)
     {
         // A protocol that a member lists twice counts once.
         foreach (var name in member.Protocols.Select(static offered => offered.Name).Distinct(StringComparer.Ordinal))
         {
-            var count = _offeredBy.GetValueOrDefault(name) + change;
-            if (count == 0) _offeredBy.Remove(name);
-            else _offeredBy[name] = count;
+            var count = _supportedProtocols.GetValueOrDefault(name) + change;
+            if (count == 0) _supportedProtocols.Remove(name);
+            else _supportedProtocols[name] = count;
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed class ClassicMember
     public IRequestHandle? AwaitingSync { get; set; }
 
     /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>
-    internal bool Offers(ImmutableArray<MemberProtocol> protocols)
+    internal bool SupportsProtocol(ImmutableArray<MemberProtocol> protocols)
     {
         if (Protocols.Length != protocols.Length) return false;
         for (var i = 0; i < protocols.Length; i++)

@@ -16,7 +16,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var error = Check(request);
         if (error != ErrorCode.None)
         {
-            Refuse(caller, request.MemberId, error);
+            Reject(caller, request.MemberId, error);
             return;
         }
 
@@ -25,34 +25,34 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         {
             if (!isUnknown)
             {
-                Refuse(caller, request.MemberId, ErrorCode.UnknownMemberId);
+                Reject(caller, request.MemberId, ErrorCode.UnknownMemberId);
                 return;
             }
 
             group = new ClassicGroup(request.GroupId);
             if (!group.Supports(request.ProtocolType, ProtocolsOf(request)))
             {
-                Refuse(caller, "", ErrorCode.InconsistentGroupProtocol);
+                Reject(caller, "", ErrorCode.InconsistentGroupProtocol);
                 return;
             }
 
             // Persist the new group so that it survives a failover. It replaces any empty consumer group with the same id.
-            context.FindConsumer(group.Id)?.AppendEnd(context.Decision);
-            group.Enter(ClassicGroupState.Empty, now.UnixMs);
+            context.FindConsumer(group.Id)?.AppendTombstones(context.Decision);
+            group.TransitionTo(ClassicGroupState.Empty, now.UnixMs);
             context.Groups[group.Id] = group;
             context.Decision.Append(group.ToRecord());
         }
 
         var join = new Join(group, caller, request, ProtocolsOf(request));
-        if (!HasRoom(group, request.MemberId))
+        if (!HasCapacity(group, request.MemberId))
         {
-            rebalances.Drop(group, request.MemberId, new MemberDeparture(GroupRebalanceReason.OverCapacity));
+            rebalances.RemoveMember(group, request.MemberId, new MemberDeparture(GroupRebalanceReason.OverCapacity));
             rebalances.CompleteIfAllJoined(group, now);
-            Refuse(caller, "", ErrorCode.GroupMaxSizeReached);
+            Reject(caller, "", ErrorCode.GroupMaxSizeReached);
         }
         else if (!group.Supports(request.ProtocolType, join.Protocols))
         {
-            Refuse(caller, request.MemberId, ErrorCode.InconsistentGroupProtocol);
+            Reject(caller, request.MemberId, ErrorCode.InconsistentGroupProtocol);
         }
         else if (isUnknown)
         {
@@ -94,13 +94,13 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     /// Enforces <c>group.max.size</c>. Outside the join phase, existing members are always accepted. During it only members that have rejoined count,
     /// so an oversized group shrinks to the limit.
     /// </summary>
-    private bool HasRoom(ClassicGroup group, string memberId)
+    private bool HasCapacity(ClassicGroup group, string memberId)
     {
         var membersMax = context.Settings.MembersMax;
         return group.State switch
         {
             ClassicGroupState.Empty => true,
-            ClassicGroupState.PreparingRebalance => group.Find(memberId)?.AwaitingJoin is not null || group.JoinsAwaited < membersMax,
+            ClassicGroupState.PreparingRebalance => group.Find(memberId)?.AwaitingJoin is not null || group.MembersAwaitingJoin < membersMax,
             ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable =>
                 group.Find(memberId) is not null || group.Members.Count < membersMax,
             _ => throw new InvariantBrokenException($"Unknown group state {group.State}."),
@@ -126,7 +126,7 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 
         // KIP-394: otherwise every retry after a lost response would leave an orphaned member.
         rebalances.AwaitPending(join.Group, memberId, join.Request.SessionTimeoutMs, now);
-        Refuse(join.Caller, memberId, ErrorCode.MemberIdRequired);
+        Reject(join.Caller, memberId, ErrorCode.MemberIdRequired);
     }
 
     private void Add(in Join join, string memberId, in DecisionTime now)
@@ -141,13 +141,13 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
             SessionTimeoutMs = join.Request.SessionTimeoutMs,
             Protocols = join.Protocols,
             IsNew = true,
-            AwaitingJoin = join.Caller.Ticket,
+            AwaitingJoin = join.Caller.Handle,
         };
         if (join.Group.State == ClassicGroupState.PreparingRebalance && join.Group.PreviousState == ClassicGroupState.Empty)
-            join.Group.SomebodyJoined = true;
+            join.Group.NewMemberAdded = true;
         join.Group.Add(member, join.Request.ProtocolType);
         context.Observer.MemberJoined(MemberIdentity.Of(join.Group, member), join.Group.MembersCount);
-        rebalances.Touch(join.Group, member, context.Settings.NewMemberJoinTimeoutMs, now);
+        rebalances.RestartSessionTimer(join.Group, member, context.Settings.NewMemberJoinTimeoutMs, now);
         rebalances.PrepareOrComplete(join.Group, GroupRebalanceReason.MemberJoined, now);
     }
 
@@ -157,30 +157,30 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var group = join.Group;
         var leaderBefore = group.LeaderId ?? "";
         var old = group.Find(oldId)!; // found by instance id
-        rebalances.AnswerJoin(old, JoinGroupResponses.Failed(oldId, ErrorCode.FencedInstanceId));
-        rebalances.AnswerSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
+        rebalances.RespondToJoin(old, JoinGroupResponses.Failed(oldId, ErrorCode.FencedInstanceId));
+        rebalances.RespondToSync(old, new SyncGroupResponse { ErrorCode = ErrorCode.FencedInstanceId });
         var member = group.ReplaceStatic(old, newId, join.Caller.ClientId, join.Caller.ClientHost);
         context.Observer.MemberJoined(MemberIdentity.Of(group, member), group.MembersCount);
-        rebalances.Forget(group, oldId);
+        rebalances.CancelSessionTimer(group, oldId);
         group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
-        rebalances.Touch(group, member, now);
+        rebalances.RestartSessionTimer(group, member, now);
         if (group.State != ClassicGroupState.Stable || group.SelectProtocol() != group.ProtocolName)
         {
             // Rebalance: either the leader may be computing an assignment for the old member id (KAFKA-9801), or the selected protocol changes.
-            member.AwaitingJoin = join.Caller.Ticket;
+            member.AwaitingJoin = join.Caller.Handle;
             rebalances.PrepareOrComplete(group, GroupRebalanceReason.StaticMemberReplaced, now);
             return;
         }
 
         context.Decision.Append(group.ToRecord());
         var isLeader = group.IsLeader(newId);
-        var knowsSkipping = join.Caller.Version >= SkipAssignmentFromVersion;
-        var answer = JoinGroupResponses.Generation(group, newId, withMembers: isLeader && knowsSkipping);
-        answer.SkipAssignment = isLeader && knowsSkipping;
+        var supportsSkipAssignment = join.Caller.Version >= SkipAssignmentFromVersion;
+        var response = JoinGroupResponses.Generation(group, newId, withMembers: isLeader && supportsSkipAssignment);
+        response.SkipAssignment = isLeader && supportsSkipAssignment;
 
         // Hide the leadership from an older client: it would compute a new assignment, which a stable group ignores (KIP-814).
-        if (!knowsSkipping) answer.Leader = leaderBefore;
-        context.Decision.Answer(join.Caller.Ticket, answer);
+        if (!supportsSkipAssignment) response.Leader = leaderBefore;
+        context.Decision.Respond(join.Caller.Handle, response);
     }
 
     private void Rejoin(in Join join, in DecisionTime now)
@@ -189,13 +189,13 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
         if (error != ErrorCode.None)
         {
-            Refuse(join.Caller, request.MemberId, error);
+            Reject(join.Caller, request.MemberId, error);
             return;
         }
 
         var member = group.Find(request.MemberId)!; // validated earlier
         var isLeader = group.IsLeader(member.Id);
-        var isUnchanged = member.Offers(join.Protocols);
+        var isUnchanged = member.SupportsProtocol(join.Protocols);
         switch (group.State)
         {
             case ClassicGroupState.PreparingRebalance:
@@ -204,10 +204,10 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
 
             // The response was lost. Resend it without starting a new generation (KP-61).
             case ClassicGroupState.CompletingRebalance when isUnchanged:
-                Repeat(join, member, withMembers: isLeader, now);
+                RespondWithCurrentGeneration(join, member, withMembers: isLeader, now);
                 break;
             case ClassicGroupState.Stable when isUnchanged && !isLeader:
-                Repeat(join, member, withMembers: false, now);
+                RespondWithCurrentGeneration(join, member, withMembers: false, now);
                 break;
             case ClassicGroupState.Stable when isLeader:
                 Update(join, member, GroupRebalanceReason.LeaderRejoined, now);
@@ -223,21 +223,21 @@ internal sealed class JoinRules(GroupContext context, RebalanceRules rebalances)
     private void Update(in Join join, ClassicMember member, GroupRebalanceReason reason, in DecisionTime now)
     {
         // The client has abandoned any earlier JoinGroup. Fail that request now, or it would never complete.
-        rebalances.AnswerJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
+        rebalances.RespondToJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
         join.Group.Update(member, join.Protocols, RebalanceTimeoutOf(join.Request), join.Request.SessionTimeoutMs);
 
-        member.AwaitingJoin = join.Caller.Ticket;
+        member.AwaitingJoin = join.Caller.Handle;
         rebalances.PrepareOrComplete(join.Group, reason, now);
     }
 
-    private void Repeat(in Join join, ClassicMember member, bool withMembers, in DecisionTime now)
+    private void RespondWithCurrentGeneration(in Join join, ClassicMember member, bool withMembers, in DecisionTime now)
     {
-        rebalances.Touch(join.Group, member, now);
-        context.Decision.Answer(join.Caller.Ticket, JoinGroupResponses.Generation(join.Group, member.Id, withMembers));
+        rebalances.RestartSessionTimer(join.Group, member, now);
+        context.Decision.Respond(join.Caller.Handle, JoinGroupResponses.Generation(join.Group, member.Id, withMembers));
     }
 
-    private void Refuse(in GroupCaller caller, string memberId, ErrorCode error) =>
-        context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(memberId, error));
+    private void Reject(in GroupCaller caller, string memberId, ErrorCode error) =>
+        context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(memberId, error));
 
     private readonly record struct Join(
         ClassicGroup Group, GroupCaller Caller, JoinGroupRequest Request, ImmutableArray<MemberProtocol> Protocols);

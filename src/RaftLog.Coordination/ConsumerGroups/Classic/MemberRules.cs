@@ -15,7 +15,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         var error = Check(group, caller.Version, request);
         if (error != ErrorCode.None)
         {
-            context.Decision.Answer(caller.Ticket, new SyncGroupResponse { ErrorCode = error });
+            context.Decision.Respond(caller.Handle, new SyncGroupResponse { ErrorCode = error });
             return;
         }
 
@@ -23,21 +23,21 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         rebalances.SyncArrived(group, member.Id);
         if (group.State == ClassicGroupState.Stable)
         {
-            rebalances.Touch(group, member, now);
-            context.Decision.Answer(caller.Ticket, AssignmentOf(group, member));
+            rebalances.RestartSessionTimer(group, member, now);
+            context.Decision.Respond(caller.Handle, AssignmentOf(group, member));
             return;
         }
 
         // A retry supersedes the earlier SyncGroup.
-        rebalances.AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
-        member.AwaitingSync = caller.Ticket;
+        rebalances.RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
+        member.AwaitingSync = caller.Handle;
         if (group.IsLeader(member.Id)) Assign(group, request, now);
     }
 
     internal void DecideHeartbeat(in GroupCaller caller, HeartbeatRequest request, in DecisionTime now)
     {
-        context.Decision.NeedNotWait();
-        context.Decision.Answer(caller.Ticket, new HeartbeatResponse { ErrorCode = Heartbeat(request, now) });
+        context.Decision.SkipCommitWait();
+        context.Decision.Respond(caller.Handle, new HeartbeatResponse { ErrorCode = Heartbeat(request, now) });
     }
 
     internal void DecideLeave(in GroupCaller caller, LeaveGroupRequest request, in DecisionTime now)
@@ -63,7 +63,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         }
 
         // A pending member owned no partitions, but a rebalance may have been waiting for it.
-        if (hasLeft) rebalances.MemberGone(group!, GroupRebalanceReason.MemberLeft, now); // a member left, so the group exists
+        if (hasLeft) rebalances.OnMemberRemoved(group!, GroupRebalanceReason.MemberLeft, now); // a member left, so the group exists
         else if (hasGivenUp) rebalances.CompleteIfAllJoined(group!, now); // a pending member left, so the group exists
         if (caller.Version < 3)
         {
@@ -72,7 +72,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             response.Members = [];
         }
 
-        context.Decision.Answer(caller.Ticket, response);
+        context.Decision.Respond(caller.Handle, response);
     }
 
     private static SyncGroupResponse AssignmentOf(ClassicGroup group, ClassicMember member) => new()
@@ -107,11 +107,11 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         foreach (var row in request.Assignments) assignments[row.MemberId] = row.Assignment;
         foreach (var member in group.Members) member.Assignment = assignments.GetValueOrDefault(member.Id);
         var (state, previous, since) = (group.State, group.PreviousState, group.SinceMs);
-        group.Enter(ClassicGroupState.Stable, now.UnixMs);
+        group.TransitionTo(ClassicGroupState.Stable, now.UnixMs);
         var record = group.ToRecord();
         if (GroupRecordCodec.SizeOf(record) > context.Settings.RecordBytesMax)
         {
-            group.Reenter(state, previous, since);
+            group.RevertTransition(state, previous, since);
             rebalances.FailSyncs(group, ErrorCode.UnknownServerError, now);
             rebalances.Prepare(group, GroupRebalanceReason.AssignmentNotStored, now);
             return;
@@ -120,7 +120,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         context.Decision.Append(record);
         foreach (var member in group.Members)
         {
-            if (rebalances.AnswerSync(member, AssignmentOf(group, member))) rebalances.Touch(group, member, now);
+            if (rebalances.RespondToSync(member, AssignmentOf(group, member))) rebalances.RestartSessionTimer(group, member, now);
         }
 
         context.Observer.RebalanceCompleted(group.Id, group.Generation, group.MembersCount);
@@ -133,7 +133,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
         var error = group.CheckMember(request.MemberId, request.GroupInstanceId);
         if (error != ErrorCode.None) return error;
         if (request.GenerationId != group.Generation) return ErrorCode.IllegalGeneration;
-        rebalances.Touch(group, group.Find(request.MemberId)!, now); // validated earlier
+        rebalances.RestartSessionTimer(group, group.Find(request.MemberId)!, now); // validated earlier
         return group.State == ClassicGroupState.PreparingRebalance ? ErrorCode.RebalanceInProgress : ErrorCode.None;
     }
 
@@ -152,7 +152,7 @@ internal sealed class MemberRules(GroupContext context, RebalanceRules rebalance
             if (error != ErrorCode.None) return error;
         }
 
-        rebalances.Drop(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberLeft, Words: identity.Reason));
+        rebalances.RemoveMember(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberLeft, ClientReason: identity.Reason));
         return ErrorCode.None;
     }
 }

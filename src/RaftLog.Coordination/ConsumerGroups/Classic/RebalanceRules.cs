@@ -23,7 +23,7 @@ internal sealed class RebalanceRules(GroupContext context)
         context.Timers.Cancel(SyncTimer(group));
         context.RebalanceStarted(group.Id, reason);
         var isFirst = group.State == ClassicGroupState.Empty;
-        group.Enter(ClassicGroupState.PreparingRebalance, now.UnixMs);
+        group.TransitionTo(ClassicGroupState.PreparingRebalance, now.UnixMs);
         if (isFirst)
         {
             // Delay the initial rebalance, so that members that start together need only one rebalance (KIP-134).
@@ -35,19 +35,19 @@ internal sealed class RebalanceRules(GroupContext context)
             }
 
             group.InitialDelayLeftMs = Math.Max(group.RebalanceTimeoutMs - delayMs, 0);
-            group.SomebodyJoined = false;
+            group.NewMemberAdded = false;
             context.Timers.Set(JoinTimer(group), now.UptimeMs + delayMs);
             return;
         }
 
-        if (group.HasEverybodyJoined) CompleteJoin(group, now);
+        if (group.HasAllMembersJoined) CompleteJoin(group, now);
         else context.Timers.Set(JoinTimer(group), now.UptimeMs + group.RebalanceTimeoutMs);
     }
 
     /// <summary>Ends the join phase if all members have joined. An initial rebalance always waits out its delay.</summary>
     internal void CompleteIfAllJoined(ClassicGroup group, in DecisionTime now)
     {
-        if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState != ClassicGroupState.Empty && group.HasEverybodyJoined)
+        if (group.State == ClassicGroupState.PreparingRebalance && group.PreviousState != ClassicGroupState.Empty && group.HasAllMembersJoined)
             CompleteJoin(group, now);
     }
 
@@ -55,9 +55,9 @@ internal sealed class RebalanceRules(GroupContext context)
     internal void JoinTimedOut(ClassicGroup group, in DecisionTime now)
     {
         if (group.State != ClassicGroupState.PreparingRebalance) return;
-        if (group.PreviousState == ClassicGroupState.Empty && group.SomebodyJoined && group.InitialDelayLeftMs > 0)
+        if (group.PreviousState == ClassicGroupState.Empty && group.NewMemberAdded && group.InitialDelayLeftMs > 0)
         {
-            group.SomebodyJoined = false;
+            group.NewMemberAdded = false;
             var delayMs = Math.Min(context.Settings.InitialRebalanceDelayMs, group.InitialDelayLeftMs);
             group.InitialDelayLeftMs -= delayMs;
             context.Timers.Set(JoinTimer(group), now.UptimeMs + delayMs);
@@ -72,7 +72,7 @@ internal sealed class RebalanceRules(GroupContext context)
     {
         if (group.State is not (ClassicGroupState.CompletingRebalance or ClassicGroupState.Stable) || group.PendingSync.Count == 0) return;
         var late = new MemberDeparture(GroupRebalanceReason.SyncTimedOut, group.RebalanceTimeoutMs);
-        foreach (var memberId in group.PendingSync.ToArray()) Drop(group, memberId, late);
+        foreach (var memberId in group.PendingSync.ToArray()) RemoveMember(group, memberId, late);
         Prepare(group, GroupRebalanceReason.SyncTimedOut, now);
     }
 
@@ -91,36 +91,36 @@ internal sealed class RebalanceRules(GroupContext context)
         if (group.Find(memberId) is not { } member) return;
         if (!member.IsNew && (member.AwaitingJoin is not null || member.AwaitingSync is not null)) return;
         var waitedMs = member.IsNew ? context.Settings.NewMemberJoinTimeoutMs : member.SessionTimeoutMs;
-        Drop(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberExpired, waitedMs));
-        MemberGone(group, GroupRebalanceReason.MemberExpired, now);
+        RemoveMember(group, memberId, new MemberDeparture(GroupRebalanceReason.MemberExpired, waitedMs));
+        OnMemberRemoved(group, GroupRebalanceReason.MemberExpired, now);
     }
 
     /// <summary>Starts or advances a rebalance after a member was removed.</summary>
-    internal void MemberGone(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
+    internal void OnMemberRemoved(ClassicGroup group, GroupRebalanceReason reason, in DecisionTime now)
     {
         if (group.State is ClassicGroupState.Stable or ClassicGroupState.CompletingRebalance) Prepare(group, reason, now);
         else CompleteIfAllJoined(group, now);
     }
 
     /// <summary>Removes a member. Its pending requests fail with UNKNOWN_MEMBER_ID, so that it rejoins as a new member.</summary>
-    internal void Drop(ClassicGroup group, string memberId, in MemberDeparture departure)
+    internal void RemoveMember(ClassicGroup group, string memberId, in MemberDeparture departure)
     {
         context.Timers.Cancel(SessionTimer(group, memberId));
         if (group.Remove(memberId) is not { } member) return;
-        AnswerJoin(member, JoinGroupResponses.Failed("", ErrorCode.UnknownMemberId));
-        AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
+        RespondToJoin(member, JoinGroupResponses.Failed("", ErrorCode.UnknownMemberId));
+        RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.UnknownMemberId });
         context.Observer.MemberLeft(MemberIdentity.Of(group, member), departure, group.MembersCount);
     }
 
     /// <summary>Restarts the member's session timer.</summary>
-    internal void Touch(ClassicGroup group, ClassicMember member, in DecisionTime now) => Touch(group, member, member.SessionTimeoutMs, now);
+    internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, in DecisionTime now) => RestartSessionTimer(group, member, member.SessionTimeoutMs, now);
 
     /// <summary>Restarts the member's session timer with the given timeout.</summary>
-    internal void Touch(ClassicGroup group, ClassicMember member, int timeoutMs, in DecisionTime now) =>
+    internal void RestartSessionTimer(ClassicGroup group, ClassicMember member, int timeoutMs, in DecisionTime now) =>
         context.Timers.Set(SessionTimer(group, member.Id), now.UptimeMs + timeoutMs);
 
     /// <summary>Cancels the session timer of a member id that is no longer in use.</summary>
-    internal void Forget(ClassicGroup group, string memberId) => context.Timers.Cancel(SessionTimer(group, memberId));
+    internal void CancelSessionTimer(ClassicGroup group, string memberId) => context.Timers.Cancel(SessionTimer(group, memberId));
 
     /// <summary>Registers a pending member, which must rejoin with its new id within the session timeout.</summary>
     internal void AwaitPending(ClassicGroup group, string memberId, int sessionTimeoutMs, in DecisionTime now)
@@ -137,19 +137,19 @@ internal sealed class RebalanceRules(GroupContext context)
     }
 
     /// <summary>Completes the member's pending JoinGroup, if any.</summary>
-    internal void AnswerJoin(ClassicMember member, JoinGroupResponse response)
+    internal void RespondToJoin(ClassicMember member, JoinGroupResponse response)
     {
-        if (member.AwaitingJoin is not { } ticket) return;
+        if (member.AwaitingJoin is not { } handle) return;
         member.AwaitingJoin = null;
-        context.Decision.Answer(ticket, response);
+        context.Decision.Respond(handle, response);
     }
 
     /// <summary>Completes the member's pending SyncGroup. Returns false if there was none.</summary>
-    internal bool AnswerSync(ClassicMember member, SyncGroupResponse response)
+    internal bool RespondToSync(ClassicMember member, SyncGroupResponse response)
     {
-        if (member.AwaitingSync is not { } ticket) return false;
+        if (member.AwaitingSync is not { } handle) return false;
         member.AwaitingSync = null;
-        context.Decision.Answer(ticket, response);
+        context.Decision.Respond(handle, response);
         return true;
     }
 
@@ -159,7 +159,7 @@ internal sealed class RebalanceRules(GroupContext context)
         foreach (var member in group.Members)
         {
             member.Assignment = default;
-            if (AnswerSync(member, new SyncGroupResponse { ErrorCode = error })) Touch(group, member, now);
+            if (RespondToSync(member, new SyncGroupResponse { ErrorCode = error })) RestartSessionTimer(group, member, now);
         }
     }
 
@@ -184,7 +184,7 @@ internal sealed class RebalanceRules(GroupContext context)
         // Static members keep their place until their session ends: they may be restarting (KIP-345).
         var late = new MemberDeparture(GroupRebalanceReason.RejoinTimedOut, group.RebalanceTimeoutMs);
         foreach (var missing in group.Members.Where(static member => member.AwaitingJoin is null && member.InstanceId is null).ToArray())
-            Drop(group, missing.Id, late);
+            RemoveMember(group, missing.Id, late);
         if (group.Members.Count > 0 && !group.ElectLeader())
         {
             // No member that could lead has joined. The sessions of those that are away will end.
@@ -202,8 +202,8 @@ internal sealed class RebalanceRules(GroupContext context)
 
         foreach (var member in group.Members)
         {
-            AnswerJoin(member, JoinGroupResponses.Generation(group, member.Id, group.IsLeader(member.Id)));
-            Touch(group, member, now);
+            RespondToJoin(member, JoinGroupResponses.Generation(group, member.Id, group.IsLeader(member.Id)));
+            RestartSessionTimer(group, member, now);
             member.IsNew = false;
             group.PendingSync.Add(member.Id);
         }

@@ -20,7 +20,7 @@ internal sealed class ClassicMemberRules(
     {
         if (Check(group, request, out var subscription) is var error and not ErrorCode.None)
         {
-            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(request.MemberId, error));
+            context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(request.MemberId, error));
             return;
         }
 
@@ -28,7 +28,7 @@ internal sealed class ClassicMemberRules(
         if (isUnknown && request.GroupInstanceId is null && caller.Version >= MemberIdRequiredFromVersion)
         {
             // KIP-394. No rebalance waits for pending members here, so the id need not be tracked.
-            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
+            context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(context.NewMemberId(caller.ClientId), ErrorCode.MemberIdRequired));
             return;
         }
 
@@ -47,14 +47,14 @@ internal sealed class ClassicMemberRules(
         var owned = migrations.SetOf(subscription!.OwnedPartitions.Select(static row => (row.Topic, row.Partitions)));
         if (!progress.TryReconcile(group, memberId, owned, now))
         {
-            context.Decision.Answer(caller.Ticket, JoinGroupResponses.Failed(memberId, ErrorCode.UnknownMemberId));
+            context.Decision.Respond(caller.Handle, JoinGroupResponses.Failed(memberId, ErrorCode.UnknownMemberId));
             return;
         }
 
         var member = group.Find(memberId)!; // stored by Put
-        timers.Touch(group, member, now);
+        timers.RestartSessionTimer(group, member, now);
         timers.AwaitSync(group, member, now);
-        context.Decision.Answer(caller.Ticket, new JoinGroupResponse
+        context.Decision.Respond(caller.Handle, new JoinGroupResponse
         {
             GenerationId = member.Current.Epoch,
             ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
@@ -70,13 +70,13 @@ internal sealed class ClassicMemberRules(
         if (error == ErrorCode.None) error = CheckSync(group, member!, request, now); // non-null on success
         if (error != ErrorCode.None)
         {
-            context.Decision.Answer(caller.Ticket, new SyncGroupResponse { ErrorCode = error });
+            context.Decision.Respond(caller.Handle, new SyncGroupResponse { ErrorCode = error });
             return;
         }
 
         timers.SyncArrived(group, member!);
-        timers.Touch(group, member!, now);
-        context.Decision.Answer(caller.Ticket, new SyncGroupResponse
+        timers.RestartSessionTimer(group, member!, now);
+        context.Decision.Respond(caller.Handle, new SyncGroupResponse
         {
             ProtocolType = EmbeddedConsumerProtocol.ProtocolType,
             ProtocolName = member!.Metadata.Classic!.Protocols[0].Name, // validated earlier
@@ -89,7 +89,7 @@ internal sealed class ClassicMemberRules(
         var error = CheckMember(group, request.MemberId, request.GroupInstanceId, request.GenerationId, out var member);
         if (error == ErrorCode.None)
         {
-            timers.Touch(group, member!, now); // non-null on success
+            timers.RestartSessionTimer(group, member!, now); // non-null on success
             if (HasToRejoin(group, member!))
             {
                 timers.AwaitRejoin(group, member!, now);
@@ -97,8 +97,8 @@ internal sealed class ClassicMemberRules(
             }
         }
 
-        context.Decision.NeedNotWait();
-        context.Decision.Answer(caller.Ticket, new HeartbeatResponse { ErrorCode = error });
+        context.Decision.SkipCommitWait();
+        context.Decision.Respond(caller.Handle, new HeartbeatResponse { ErrorCode = error });
     }
 
     internal void DecideLeave(in GroupCaller caller, ConsumerGroup group, LeaveGroupRequest request, in DecisionTime now)
@@ -116,7 +116,7 @@ internal sealed class ClassicMemberRules(
         }
 
         departures.Remove(group, gone, GroupRebalanceReason.MemberLeft, now);
-        context.Decision.Answer(caller.Ticket, response);
+        context.Decision.Respond(caller.Handle, response);
     }
 
     private static ErrorCode CheckLeaving(
@@ -215,7 +215,7 @@ internal sealed class ClassicMemberRules(
     private static bool HasToRejoin(ConsumerGroup group, ConsumerMember member) => member.Current.State switch
     {
         MemberState.UnrevokedPartitions => true,
-        MemberState.UnreleasedPartitions when !Reconciliation.IsWaitingForOthers(group, member) => true,
+        MemberState.UnreleasedPartitions when !Reconciliation.HasUnreleasedPartitions(group, member) => true,
         _ => member.Current.Epoch < group.Epoch,
     };
 }

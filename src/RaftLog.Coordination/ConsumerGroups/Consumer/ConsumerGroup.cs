@@ -68,7 +68,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         }
     }
 
-    internal override bool IsDeserted => _members.Count == 0;
+    internal override bool IsEmpty => _members.Count == 0;
 
     internal override bool IsRebalancing => State is ConsumerGroupState.Assigning or ConsumerGroupState.Reconciling;
 
@@ -138,7 +138,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         // Earlier versions treat the epoch as a generation, and their clients would not understand member epoch errors.
         if (!committer.IsTransactional && !member.IsClassic && committer.Version < EpochFromVersion) return ErrorCode.UnsupportedVersion;
         var error = CheckEpoch(member, committer.GenerationOrEpoch);
-        return error != ErrorCode.None && HadThemAlready(member, committer.GenerationOrEpoch, topics) ? ErrorCode.None : error;
+        return error != ErrorCode.None && OwnedPartitionsSince(member, committer.GenerationOrEpoch, topics) ? ErrorCode.None : error;
     }
 
     internal override ErrorCode CheckOffsetFetch(string? memberId, int memberEpoch)
@@ -158,14 +158,14 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     /// </summary>
     internal long EmptySinceMs { get; set; }
 
-    internal override long? ExpiresFrom(CommittedOffset committed) =>
+    internal override long? RetentionStartMs(CommittedOffset committed) =>
         _members.Count == 0 ? Math.Max(committed.CommittedAtMs, EmptySinceMs) : committed.CommittedAtMs;
 
-    internal override void AppendEnd(GroupDecision decision)
+    internal override void AppendTombstones(GroupDecision decision)
     {
         foreach (var member in _members.Values)
         {
-            foreach (var record in EndOf(member)) decision.Append(record);
+            foreach (var record in TombstonesFor(member)) decision.Append(record);
         }
 
         foreach (var pattern in _patterns.Keys) decision.Append(new ResolvedPatternRecord(Id, pattern, null));
@@ -174,7 +174,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     }
 
     /// <summary>The tombstones that delete a member, in Kafka's order.</summary>
-    internal IEnumerable<GroupRecord> EndOf(ConsumerMember member)
+    internal IEnumerable<GroupRecord> TombstonesFor(ConsumerMember member)
     {
         if (member.HasCurrent) yield return new CurrentAssignmentRecord(Id, member.Id, null);
         if (member.HasTarget) yield return new TargetAssignmentRecord(Id, member.Id, null);
@@ -195,7 +195,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     }
 
     /// <summary>Always empty: requests of either protocol complete as soon as their records are committed.</summary>
-    internal override IEnumerable<IRequestHandle> TakeWaiting() => [];
+    internal override IEnumerable<IRequestHandle> DrainPendingRequests() => [];
 
     private static ErrorCode CheckEpoch(ConsumerMember member, int epoch)
     {
@@ -207,7 +207,7 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     /// True if the member has owned all the partitions since the given older epoch (KIP-1251). An offset commit that races with an epoch bump is then
     /// safe to accept, because no other member can have committed in between.
     /// </summary>
-    private static bool HadThemAlready(ConsumerMember member, int epoch, IReadOnlyList<OffsetCommitRequest.Topic> topics) =>
+    private static bool OwnedPartitionsSince(ConsumerMember member, int epoch, IReadOnlyList<OffsetCommitRequest.Topic> topics) =>
         epoch < member.Current.Epoch
         && topics.All(topic => topic.Partitions.TrueForAll(
             row => member.Current.Since.Find(new TopicIdPartition(topic.TopicId, row.PartitionIndex)) <= epoch));
@@ -220,14 +220,14 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         if (record.Stored is { } metadata)
         {
             var member = MemberOf(record.MemberId);
-            if (member.Metadata.InstanceId is { } former && former != metadata.InstanceId) ForgetStatic(former, member.Id);
+            if (member.Metadata.InstanceId is { } former && former != metadata.InstanceId) RemoveStaticMember(former, member.Id);
             if (metadata.InstanceId is { } instanceId) _staticMembers[instanceId] = member.Id;
             Put(member with { Metadata = metadata, HasMetadata = true });
         }
         else if (Find(record.MemberId) is { } gone)
         {
-            if (gone.Metadata.InstanceId is { } instanceId) ForgetStatic(instanceId, gone.Id);
-            Put(gone with { Metadata = ConsumerMember.NothingSaid, HasMetadata = false });
+            if (gone.Metadata.InstanceId is { } instanceId) RemoveStaticMember(instanceId, gone.Id);
+            Put(gone with { Metadata = ConsumerMember.EmptyMetadata, HasMetadata = false });
         }
     }
 
@@ -235,16 +235,16 @@ internal sealed class ConsumerGroup(string id) : Group(id)
     {
         if (record.Current is null && Find(record.MemberId) is null) return;
         var member = MemberOf(record.MemberId);
-        Disown(member.Id, member.Current.Assigned);
-        Disown(member.Id, member.Current.PendingRevocation);
+        RemoveOwnership(member.Id, member.Current.Assigned);
+        RemoveOwnership(member.Id, member.Current.PendingRevocation);
         if (record.Current is not { } current)
         {
             Put(member with { Current = MemberAssignment.None, HasCurrent = false });
             return;
         }
 
-        Own(member.Id, current.Assigned);
-        Own(member.Id, current.PendingRevocation);
+        AddOwnership(member.Id, current.Assigned);
+        AddOwnership(member.Id, current.PendingRevocation);
         Put(member with { Current = current, HasCurrent = true });
     }
 
@@ -254,18 +254,18 @@ internal sealed class ConsumerGroup(string id) : Group(id)
         else _members.Remove(member.Id);
     }
 
-    private void ForgetStatic(string instanceId, string memberId)
+    private void RemoveStaticMember(string instanceId, string memberId)
     {
         // Keep the mapping if another member has taken over the instance id.
         if (_staticMembers.GetValueOrDefault(instanceId) == memberId) _staticMembers.Remove(instanceId);
     }
 
-    private void Own(string memberId, PartitionSet partitions)
+    private void AddOwnership(string memberId, PartitionSet partitions)
     {
         foreach (var partition in partitions.Partitions) _owners[partition] = memberId;
     }
 
-    private void Disown(string memberId, PartitionSet partitions)
+    private void RemoveOwnership(string memberId, PartitionSet partitions)
     {
         foreach (var partition in partitions.Partitions)
         {

@@ -10,9 +10,9 @@ internal sealed class ConsumerGroupDescriptions(GroupContext context, GroupEpoch
     private const sbyte ConsumerProtocolMember = 1;
 
     internal void Decide(in GroupCaller caller, string groupId) =>
-        context.Decision.Answer(caller.Ticket, context.FindConsumer(groupId) is { } group ? Describe(group) : NotThere(groupId));
+        context.Decision.Respond(caller.Handle, context.FindConsumer(groupId) is { } group ? Describe(group) : NotFound(groupId));
 
-    private ConsumerGroupDescribeResponse.DescribedGroup NotThere(string groupId) => new()
+    private ConsumerGroupDescribeResponse.DescribedGroup NotFound(string groupId) => new()
     {
         GroupId = groupId,
         ErrorCode = ErrorCode.GroupIdNotFound,
@@ -38,15 +38,15 @@ internal sealed class ConsumerGroupDescriptions(GroupContext context, GroupEpoch
                 ClientHost = member.Metadata.ClientHost,
                 SubscribedTopicNames = [.. member.Metadata.Topics],
                 SubscribedTopicRegex = member.Metadata.Pattern,
-                Assignment = Named(member.Current.Assigned),
-                TargetAssignment = Named(member.Target),
+                Assignment = WithTopicNames(member.Current.Assigned),
+                TargetAssignment = WithTopicNames(member.Target),
                 MemberType = member.IsClassic ? ClassicMember : ConsumerProtocolMember,
             }),
         ],
     };
 
     /// <summary>Adds topic names to partitions. Deleted topics are omitted.</summary>
-    private ConsumerGroupDescribeResponse.Assignment Named(PartitionSet partitions)
+    private ConsumerGroupDescribeResponse.Assignment WithTopicNames(PartitionSet partitions)
     {
         var assignment = new ConsumerGroupDescribeResponse.Assignment();
         foreach (var row in partitions.ByTopic())

@@ -38,7 +38,7 @@ internal sealed class ConsumerGroupRules
             if (group.MembersCount == 0) group.EmptySinceMs = now.UnixMs;
             foreach (var member in group.Members)
             {
-                _timers.Touch(group, member, now);
+                _timers.RestartSessionTimer(group, member, now);
                 _timers.AwaitRevocation(group, member, now);
             }
         }

@@ -10,11 +10,11 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 internal sealed record ConsumerMember(string Id)
 {
     /// <summary>The epoch of a static member that has left and is expected back (KIP-848).</summary>
-    internal const int AwayEpoch = -2;
+    internal const int StaticLeaveEpoch = -2;
 
-    internal static readonly ConsumerMemberMetadata NothingSaid = new() { ClientId = "", ClientHost = "" };
+    internal static readonly ConsumerMemberMetadata EmptyMetadata = new() { ClientId = "", ClientHost = "" };
 
-    public ConsumerMemberMetadata Metadata { get; init; } = NothingSaid;
+    public ConsumerMemberMetadata Metadata { get; init; } = EmptyMetadata;
 
     public MemberAssignment Current { get; init; } = MemberAssignment.None;
 

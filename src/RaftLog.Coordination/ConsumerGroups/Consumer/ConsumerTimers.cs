@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 internal sealed class ConsumerTimers(GroupContext context)
 {
     /// <summary>Restarts the member's session timer.</summary>
-    internal void Touch(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
+    internal void RestartSessionTimer(ConsumerGroup group, ConsumerMember member, in DecisionTime now) =>
         Set(group, member, GroupTimerKind.ConsumerSession, SessionTimeoutMs(member), now);
 
     /// <summary>The timeout that expired for a member removed for this reason; 0 if the reason is not a timeout.</summary>

@@ -12,20 +12,20 @@ internal sealed class DepartureRules(GroupContext context, GroupEpochRules progr
         if (members.Count == 0) return;
         foreach (var member in members)
         {
-            foreach (var record in group.EndOf(member)) progress.Decide(group, record);
+            foreach (var record in group.TombstonesFor(member)) progress.Decide(group, record);
             timers.Stop(group, member.Id);
             context.Observer.MemberLeft(MemberIdentity.Of(group, member), new MemberDeparture(reason, timers.WaitedMs(member, reason)), group.MembersCount);
         }
 
         if (group.MembersCount == 0) group.EmptySinceMs = now.UnixMs;
         if (migrations.CanDowngrade(group)) migrations.Downgrade(group, now);
-        else progress.MembersGone(group, reason);
+        else progress.OnMembersRemoved(group, reason);
     }
 
     /// <summary>Handles a static member's temporary leave. It keeps its membership and partitions until its session expires (KIP-848).</summary>
-    internal void GoAway(ConsumerGroup group, ConsumerMember member)
+    internal void LeaveTemporarily(ConsumerGroup group, ConsumerMember member)
     {
-        var away = member.Current with { Epoch = ConsumerMember.AwayEpoch, State = MemberState.Stable, PendingRevocation = PartitionSet.Empty };
+        var away = member.Current with { Epoch = ConsumerMember.StaticLeaveEpoch, State = MemberState.Stable, PendingRevocation = PartitionSet.Empty };
         progress.Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, away));
         timers.StopAllButSession(group, member.Id);
     }

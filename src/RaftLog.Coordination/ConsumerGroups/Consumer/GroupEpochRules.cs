@@ -34,11 +34,11 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
             DropUnusedPatterns(group);
             var hash = HashOf(group);
             if (hash != group.MetadataHash) reason ??= GroupRebalanceReason.TopicsChanged;
-            if (reason is { } why) RaiseEpoch(group, hash, why);
+            if (reason is { } why) BumpEpoch(group, hash, why);
             group.SeenTopics = context.Topics;
         }
 
-        if (group.Epoch > group.TargetEpoch) MakeTarget(group, now);
+        if (group.Epoch > group.TargetEpoch) ComputeTargetAssignment(group, now);
     }
 
     /// <summary>Whether a regular expression has been matched against the current topics.</summary>
@@ -59,10 +59,10 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     }
 
     /// <summary>Bumps the group epoch after members were removed. The next member's request computes the target assignment.</summary>
-    internal void MembersGone(ConsumerGroup group, GroupRebalanceReason reason)
+    internal void OnMembersRemoved(ConsumerGroup group, GroupRebalanceReason reason)
     {
         DropUnusedPatterns(group);
-        RaiseEpoch(group, HashOf(group), reason);
+        BumpEpoch(group, HashOf(group), reason);
         if (group.MembersCount == 0) context.Observer.RebalanceCompleted(group.Id, group.Epoch, members: 0);
     }
 
@@ -93,23 +93,23 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
     /// <summary>Replaces a restarted static member. The new member inherits the assignment, but has nothing to revoke.</summary>
     internal void Replace(ConsumerGroup group, ConsumerMember former, string newId)
     {
-        foreach (var record in group.EndOf(former)) Decide(group, record);
+        foreach (var record in group.TombstonesFor(former)) Decide(group, record);
         timers.Stop(group, former.Id);
         Decide(group, new ConsumerMemberRecord(group.Id, newId, former.Metadata));
         Decide(group, new TargetAssignmentRecord(group.Id, newId, former.Target));
-        Decide(group, new CurrentAssignmentRecord(group.Id, newId, Anew(former.Current)));
+        Decide(group, new CurrentAssignmentRecord(group.Id, newId, WithEpochReset(former.Current)));
         context.Observer.MemberJoined(MemberIdentity.Of(group, former), group.MembersCount);
     }
 
     /// <summary>Resets a rejoining member's epoch. The member keeps its assignment, but has nothing to revoke.</summary>
-    internal void BeginAnew(ConsumerGroup group, ConsumerMember member) =>
-        Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, Anew(member.Current)));
+    internal void ResetMemberEpoch(ConsumerGroup group, ConsumerMember member) =>
+        Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, WithEpochReset(member.Current)));
 
     /// <summary>Returns the configured assignor that most members request, or the first configured assignor if none is requested.</summary>
     internal string AssignorOf(ConsumerGroup group)
     {
         var offered = context.Settings.Consumer.Assignors;
-        var favourite = group.Members
+        var preferred = group.Members
             .Select(static member => member.Metadata.ServerAssignor)
             .OfType<string>()
             .Where(name => offered.Contains(name))
@@ -117,12 +117,12 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
             .OrderByDescending(static votes => votes.Count())
             .ThenBy(static votes => votes.Key, StringComparer.Ordinal)
             .FirstOrDefault();
-        return favourite?.Key ?? offered.FirstOrDefault("uniform");
+        return preferred?.Key ?? offered.FirstOrDefault("uniform");
     }
 
-    private static MemberAssignment Anew(MemberAssignment current) => MemberAssignment.None with { Assigned = current.Assigned };
+    private static MemberAssignment WithEpochReset(MemberAssignment current) => MemberAssignment.None with { Assigned = current.Assigned };
 
-    private void RaiseEpoch(ConsumerGroup group, long hash, GroupRebalanceReason reason)
+    private void BumpEpoch(ConsumerGroup group, long hash, GroupRebalanceReason reason)
     {
         Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(group.Epoch + 1, hash)));
         context.RebalanceStarted(group.Id, reason);
@@ -166,7 +166,7 @@ internal sealed class GroupEpochRules(GroupContext context, ConsumerTimers timer
         return unchecked((hash ^ value) * prime);
     }
 
-    private void MakeTarget(ConsumerGroup group, in DecisionTime now)
+    private void ComputeTargetAssignment(ConsumerGroup group, in DecisionTime now)
     {
         var counts = new Dictionary<Guid, int>();
         var members = new List<AssignorMember>(group.MembersCount);

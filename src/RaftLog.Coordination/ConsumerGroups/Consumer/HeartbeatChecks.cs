@@ -6,13 +6,13 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// <summary>Stateless validation of ConsumerGroupHeartbeat requests, with Kafka's error messages.</summary>
 internal static class HeartbeatChecks
 {
-    private const short OwnIdFromVersion = 1;
+    private const short ClientGeneratedIdFromVersion = 1;
 
     /// <summary>Returns the validation error, or null if the request is valid.</summary>
     internal static GroupRequestError? Check(short version, ConsumerGroupHeartbeatRequest request, ConsumerGroupSettings settings)
     {
         if (request.GroupId.Length == 0) return Invalid("GroupId can't be empty.");
-        if (request.MemberId.Length == 0 && (version >= OwnIdFromVersion || request.MemberEpoch != 0)) return Invalid("MemberId can't be empty.");
+        if (request.MemberId.Length == 0 && (version >= ClientGeneratedIdFromVersion || request.MemberEpoch != 0)) return Invalid("MemberId can't be empty.");
         if (request.InstanceId is { Length: 0 }) return Invalid("InstanceId can't be empty.");
         if (request.RackId is { Length: 0 }) return Invalid("RackId can't be empty.");
         if (request.ServerAssignor is { } assignor && !settings.Assignors.Contains(assignor))
@@ -24,8 +24,8 @@ internal static class HeartbeatChecks
         return request.MemberEpoch switch
         {
             0 => CheckJoin(request),
-            ConsumerMember.AwayEpoch when request.InstanceId is null => Invalid("InstanceId can't be null."),
-            < ConsumerMember.AwayEpoch => Invalid("MemberEpoch is invalid."),
+            ConsumerMember.StaticLeaveEpoch when request.InstanceId is null => Invalid("InstanceId can't be null."),
+            < ConsumerMember.StaticLeaveEpoch => Invalid("MemberEpoch is invalid."),
             _ => null,
         };
     }

@@ -17,12 +17,12 @@ internal sealed class HeartbeatRules(
 
     internal void Decide(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
     {
-        var refusal = HeartbeatChecks.Check(caller.Version, request, context.Settings.Consumer);
-        if (refusal is null) refusal = request.MemberEpoch < JoinEpoch ? Leave(caller, request, now) : Stay(caller, request, lookup, now);
-        if (refusal is not null) context.Decision.Answer(caller.Ticket, Answer(refusal));
+        var rejection = HeartbeatChecks.Check(caller.Version, request, context.Settings.Consumer);
+        if (rejection is null) rejection = request.MemberEpoch < JoinEpoch ? Leave(caller, request, now) : JoinOrHeartbeat(caller, request, lookup, now);
+        if (rejection is not null) context.Decision.Respond(caller.Handle, Respond(rejection));
     }
 
-    internal static ConsumerGroupHeartbeatResponse Answer(GroupRequestError refusal) => new() { ErrorCode = refusal.Error, ErrorMessage = refusal.Message };
+    internal static ConsumerGroupHeartbeatResponse Respond(GroupRequestError rejection) => new() { ErrorCode = rejection.Error, ErrorMessage = rejection.Message };
 
     private static GroupRequestError Unknown(string groupId, string memberId) =>
         new(ErrorCode.UnknownMemberId, $"Member {memberId} is not a member of group {groupId}.");
@@ -33,28 +33,28 @@ internal sealed class HeartbeatRules(
         var member = request.InstanceId is { } instanceId ? group.FindStatic(instanceId) : group.Find(request.MemberId);
         if (member is null) return Unknown(request.GroupId, request.InstanceId ?? request.MemberId);
         if (member.Id != request.MemberId) return Fenced(request);
-        if (request.MemberEpoch == ConsumerMember.AwayEpoch) departures.GoAway(group, member);
+        if (request.MemberEpoch == ConsumerMember.StaticLeaveEpoch) departures.LeaveTemporarily(group, member);
         else departures.Remove(group, [member], GroupRebalanceReason.MemberLeft, now);
-        context.Decision.Answer(caller.Ticket, new ConsumerGroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = request.MemberEpoch });
+        context.Decision.Respond(caller.Handle, new ConsumerGroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = request.MemberEpoch });
         return null;
     }
 
     private static GroupRequestError Fenced(ConsumerGroupHeartbeatRequest request) =>
         new(ErrorCode.FencedInstanceId, $"Static member {request.MemberId} with instance id {request.InstanceId} was fenced by a different member.");
 
-    private GroupRequestError? Stay(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
+    private GroupRequestError? JoinOrHeartbeat(in GroupCaller caller, ConsumerGroupHeartbeatRequest request, PatternLookup? lookup, in DecisionTime now)
     {
         var isJoining = request.MemberEpoch == JoinEpoch;
         var owned = request.TopicPartitions is { } rows ? SetOf(rows) : null;
         var group = context.FindConsumer(request.GroupId);
         if (group is null && !isJoining) return Unknown(request.GroupId, request.MemberId);
-        if (group is not null && (isJoining ? CheckJoining(group, request) : CheckMember(group, request, owned)) is { } refused) return refused;
+        if (group is not null && (isJoining ? CheckJoining(group, request) : CheckMember(group, request, owned)) is { } rejected) return rejected;
         var known = group?.Find(request.MemberId);
-        var metadata = MetadataOf(known?.Metadata ?? FormerSelf(group, request)?.Metadata, caller, request);
+        var metadata = MetadataOf(known?.Metadata ?? FindInstanceIdOwner(group, request)?.Metadata, caller, request);
         if (lookup is null && metadata.Pattern is { } pattern && !progress.IsMatched(group, pattern))
         {
-            context.Decision.NeedNotWait();
-            context.Decision.Answer(caller.Ticket, new PatternLookup(pattern, context.Topics));
+            context.Decision.SkipCommitWait();
+            context.Decision.Respond(caller.Handle, new PatternLookup(pattern, context.Topics));
             return null;
         }
 
@@ -65,13 +65,13 @@ internal sealed class HeartbeatRules(
             return new GroupRequestError(ErrorCode.InvalidRequest, "The subscription is too large to be stored.");
         if (group is null && migrations.TryBegin(request.GroupId, now, out group) is { } inconvertible) return inconvertible;
 
-        if (isJoining) TakePlace(group!, request, memberId); // created above if missing
+        if (isJoining) ResetOrReplaceMember(group!, request, memberId); // created above if missing
         var reason = Put(group!, record);
         if (lookup is not null && lookup.Pattern == metadata.Pattern) progress.StoreMatches(group!, lookup, now);
         progress.Refresh(group!, reason, now);
         if (!progress.TryReconcile(group!, memberId, owned, now))
             return new GroupRequestError(ErrorCode.FencedMemberEpoch, $"Member {memberId} is in an unknown state and must rejoin.");
-        AnswerMember(caller, request, group!, known, memberId, now);
+        RespondToMember(caller, request, group!, known, memberId, now);
         return null;
     }
 
@@ -90,15 +90,15 @@ internal sealed class HeartbeatRules(
     }
 
     /// <summary>Returns the other member that currently holds the request's instance id, or null.</summary>
-    private static ConsumerMember? FormerSelf(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request) =>
+    private static ConsumerMember? FindInstanceIdOwner(ConsumerGroup? group, ConsumerGroupHeartbeatRequest request) =>
         request.InstanceId is { } instanceId && group?.FindStatic(instanceId) is { } present && present.Id != request.MemberId ? present : null;
 
     private GroupRequestError? CheckJoining(ConsumerGroup group, ConsumerGroupHeartbeatRequest request)
     {
-        if (FormerSelf(group, request) is { } former)
+        if (FindInstanceIdOwner(group, request) is { } former)
         {
             // A classic static member shuts down without notifying the coordinator, so the new member replaces it, as in the classic protocol.
-            return former.IsClassic || former.Current.Epoch == ConsumerMember.AwayEpoch
+            return former.IsClassic || former.Current.Epoch == ConsumerMember.StaticLeaveEpoch
                 ? null
                 : new GroupRequestError(
                     ErrorCode.UnreleasedInstanceId,
@@ -139,7 +139,7 @@ internal sealed class HeartbeatRules(
 
     private static ConsumerMemberMetadata MetadataOf(ConsumerMemberMetadata? known, in GroupCaller caller, ConsumerGroupHeartbeatRequest request)
     {
-        known ??= ConsumerMember.NothingSaid;
+        known ??= ConsumerMember.EmptyMetadata;
         return known with
         {
             InstanceId = request.InstanceId ?? known.InstanceId,
@@ -157,16 +157,16 @@ internal sealed class HeartbeatRules(
     private static ImmutableArray<string> Ordered(List<string> names) => [.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
 
     /// <summary>Resets a rejoining or replaced member: a joining client owns no partitions, regardless of what it owned before.</summary>
-    private void TakePlace(ConsumerGroup group, ConsumerGroupHeartbeatRequest request, string memberId)
+    private void ResetOrReplaceMember(ConsumerGroup group, ConsumerGroupHeartbeatRequest request, string memberId)
     {
-        if (FormerSelf(group, request) is { } former)
+        if (FindInstanceIdOwner(group, request) is { } former)
         {
             progress.Replace(group, former, memberId);
         }
         else if (group.Find(memberId) is { } again && again.Current.Epoch != JoinEpoch)
         {
             timers.StopAllButSession(group, memberId);
-            progress.BeginAnew(group, again);
+            progress.ResetMemberEpoch(group, again);
         }
     }
 
@@ -181,11 +181,11 @@ internal sealed class HeartbeatRules(
         return isChanged ? GroupRebalanceReason.SubscriptionChanged : null;
     }
 
-    private void AnswerMember(
+    private void RespondToMember(
         in GroupCaller caller, ConsumerGroupHeartbeatRequest request, ConsumerGroup group, ConsumerMember? before, string memberId, in DecisionTime now)
     {
         var member = group.Find(memberId)!; // stored by Put
-        timers.Touch(group, member, now);
+        timers.RestartSessionTimer(group, member, now);
         var response = new ConsumerGroupHeartbeatResponse
         {
             MemberId = memberId,
@@ -194,16 +194,16 @@ internal sealed class HeartbeatRules(
         };
 
         // A request with all fields set needs a full response: the client is joining, or does not know whether an earlier request succeeded.
-        var saysAll = request.MemberEpoch == JoinEpoch
+        var isFullRequest = request.MemberEpoch == JoinEpoch
             || (request.RebalanceTimeoutMs != -1
                 && (request.SubscribedTopicNames is not null || request.SubscribedTopicRegex is not null)
                 && request.TopicPartitions is not null);
         var isBehind = before is null || request.MemberEpoch != before.Current.Epoch;
-        if (saysAll || isBehind || !before!.Current.Assigned.Equals(member.Current.Assigned)) response.Assignment = RowsOf(member.Current.Assigned);
+        if (isFullRequest || isBehind || !before!.Current.Assigned.Equals(member.Current.Assigned)) response.Assignment = RowsOf(member.Current.Assigned);
 
         // The member learned its current epoch from a committed response, so a response that only repeats the epoch need not wait for a commit.
-        if (response.Assignment is null && context.Decision.Records.Count == 0) context.Decision.NeedNotWait();
-        context.Decision.Answer(caller.Ticket, response);
+        if (response.Assignment is null && context.Decision.Records.Count == 0) context.Decision.SkipCommitWait();
+        context.Decision.Respond(caller.Handle, response);
     }
 
     /// <summary>

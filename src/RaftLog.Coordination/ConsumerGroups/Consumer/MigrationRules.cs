@@ -11,7 +11,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Consumer;
 /// </summary>
 internal sealed class MigrationRules(GroupContext context, GroupEpochRules progress, RebalanceRules rebalances, ConsumerTimers timers)
 {
-    private static readonly string?[] UsualAssignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
+    private static readonly string?[] StandardAssignors = ["range", "roundrobin", "sticky", "cooperative-sticky"];
 
     /// <summary>Creates the group for a joining consumer-protocol member, or upgrades the existing classic group.</summary>
     /// <returns>The error, or null on success.</returns>
@@ -24,15 +24,15 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             if (context.FindClassic(groupId) is { } empty)
             {
                 rebalances.StopTimers(empty);
-                if (empty.StoredGroup is not null) empty.AppendEnd(context.Decision);
+                if (empty.StoredGroup is not null) empty.AppendTombstones(context.Decision);
             }
 
             context.Groups[groupId] = group = new ConsumerGroup(groupId);
             return null;
         }
 
-        if (CheckUpgrade(classic, out var migrants) is { } refusal) return refusal;
-        group = Upgrade(classic, migrants, now);
+        if (CheckUpgrade(classic, out var migratingMembers) is { } rejection) return rejection;
+        group = Upgrade(classic, migratingMembers, now);
         return null;
     }
 
@@ -47,8 +47,8 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
     {
         var members = group.Members.ToList();
         foreach (var member in members) timers.Stop(group, member.Id);
-        context.Decision.Retract(group.Id);
-        group.AppendEnd(context.Decision);
+        context.Decision.DiscardRecords(group.Id);
+        group.AppendTombstones(context.Decision);
 
         var protocol = members[0].Metadata.Classic!.Protocols // all members are classic
             .First(offered => members.All(member => member.Metadata.Classic!.Protocols.Any(other => other.Name == offered.Name)));
@@ -68,7 +68,7 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
         {
             var restored = classic.Find(member.Id)!; // just stored
             classic.Update(restored, member.Metadata.Classic!.Protocols, restored.RebalanceTimeoutMs, restored.SessionTimeoutMs);
-            rebalances.Touch(classic, restored, now);
+            rebalances.RestartSessionTimer(classic, restored, now);
         }
 
         rebalances.Prepare(classic, GroupRebalanceReason.Downgraded, now);
@@ -115,9 +115,9 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             EmbeddedAssignment(member));
     }
 
-    private GroupRequestError? CheckUpgrade(ClassicGroup classic, out List<MigratingMember> migrants)
+    private GroupRequestError? CheckUpgrade(ClassicGroup classic, out List<MigratingMember> migratingMembers)
     {
-        migrants = [];
+        migratingMembers = [];
         if (!context.Settings.Consumer.IsUpgradeEnabled) return NotConvertible(classic, "group.consumer.migration.policy does not allow upgrading classic groups");
         if (!classic.IsConsumerGroup) return NotConvertible(classic, $"its protocol type is {classic.ProtocolType}");
         if (classic.MembersCount >= context.Settings.Consumer.MembersMax) return HeartbeatChecks.IsFull(context.Settings.Consumer.MembersMax);
@@ -133,30 +133,30 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
             }
 
             // A custom assignor's user data would be lost. The standard assignors' user data holds nothing that the coordinator does not know.
-            if (assignment.UserData is { IsEmpty: false } && !UsualAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use a custom assignor");
-            migrants.Add(new MigratingMember(member, subscription, assignment));
+            if (assignment.UserData is { IsEmpty: false } && !StandardAssignors.Contains(classic.ProtocolName)) return NotConvertible(classic, "its members use a custom assignor");
+            migratingMembers.Add(new MigratingMember(member, subscription, assignment));
         }
 
         return null;
     }
 
-    private static GroupRequestError NotConvertible(ClassicGroup classic, string why) =>
-        new(ErrorCode.GroupIdNotFound, $"Group {classic.Id} is not a consumer group, and {why}.");
+    private static GroupRequestError NotConvertible(ClassicGroup classic, string reason) =>
+        new(ErrorCode.GroupIdNotFound, $"Group {classic.Id} is not a consumer group, and {reason}.");
 
-    private ConsumerGroup Upgrade(ClassicGroup classic, List<MigratingMember> migrants, in DecisionTime now)
+    private ConsumerGroup Upgrade(ClassicGroup classic, List<MigratingMember> migratingMembers, in DecisionTime now)
     {
         foreach (var member in classic.Members)
         {
-            rebalances.AnswerJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
-            rebalances.AnswerSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
+            rebalances.RespondToJoin(member, JoinGroupResponses.Failed(member.Id, ErrorCode.RebalanceInProgress));
+            rebalances.RespondToSync(member, new SyncGroupResponse { ErrorCode = ErrorCode.RebalanceInProgress });
         }
 
         rebalances.StopTimers(classic);
-        if (classic.StoredGroup is not null) classic.AppendEnd(context.Decision);
+        if (classic.StoredGroup is not null) classic.AppendTombstones(context.Decision);
         var group = new ConsumerGroup(classic.Id);
         context.Groups[group.Id] = group;
         progress.Decide(group, new ConsumerGroupRecord(group.Id, new StoredConsumerGroup(classic.Generation, 0)));
-        foreach (var (member, subscription, assignment) in migrants)
+        foreach (var (member, subscription, assignment) in migratingMembers)
         {
             var partitions = SetOf(assignment.AssignedPartitions.Select(static row => (row.Topic, row.Partitions)));
             progress.Decide(group, new ConsumerMemberRecord(group.Id, member.Id, MetadataOf(member, subscription)));
@@ -166,7 +166,7 @@ internal sealed class MigrationRules(GroupContext context, GroupEpochRules progr
                 Since = PartitionEpochs.Unknown.Next(PartitionSet.Empty, partitions, classic.Generation),
             };
             progress.Decide(group, new CurrentAssignmentRecord(group.Id, member.Id, current));
-            timers.Touch(group, group.Find(member.Id)!, now); // just stored
+            timers.RestartSessionTimer(group, group.Find(member.Id)!, now); // just stored
         }
 
         progress.Decide(group, new TargetEpochRecord(group.Id, new StoredTargetEpoch(classic.Generation, now.UnixMs)));

@@ -34,7 +34,7 @@ internal static class Reconciliation
     }
 
     /// <summary>True if other members still own all of this member's missing target partitions.</summary>
-    internal static bool IsWaitingForOthers(ConsumerGroup group, ConsumerMember member)
+    internal static bool HasUnreleasedPartitions(ConsumerGroup group, ConsumerMember member)
     {
         foreach (var partition in member.Target.Except(member.Current.Assigned).Partitions)
         {
@@ -48,10 +48,10 @@ internal static class Reconciliation
     {
         var current = member.Current;
         var kept = current.Assigned.Intersect(member.Target);
-        var toGiveUp = current.Assigned.Except(kept);
-        if (!toGiveUp.IsEmpty && (owned is null || owned.Overlaps(toGiveUp)))
+        var toRevoke = current.Assigned.Except(kept);
+        if (!toRevoke.IsEmpty && (owned is null || owned.Overlaps(toRevoke)))
         {
-            return new MemberAssignment(epoch, current.Epoch, MemberState.UnrevokedPartitions, kept, toGiveUp)
+            return new MemberAssignment(epoch, current.Epoch, MemberState.UnrevokedPartitions, kept, toRevoke)
             {
                 Since = current.Since.Next(current.Assigned, PartitionSet.Empty, epoch),
             };

@@ -17,7 +17,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         // Producers expect ILLEGAL_GENERATION for a stale consumer (KIP-447). A transactional commit does not prove that the consumer is alive, so it
         // does not extend the session.
         if (isTransactional && error is ErrorCode.StaleMemberEpoch or ErrorCode.GroupIdNotFound) error = ErrorCode.IllegalGeneration;
-        if (!isTransactional && error == ErrorCode.None) Touch(request, now);
+        if (!isTransactional && error == ErrorCode.None) RestartSessionTimer(request, now);
         var expiresAtMs = request.RetentionTimeMs < 0 ? None : now.UnixMs + request.RetentionTimeMs;
         var response = new OffsetCommitResponse();
         var committed = 0;
@@ -41,7 +41,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         }
 
         if (committed > 0) context.Observer.OffsetsCommitted(request.GroupId, committed);
-        context.Decision.Answer(caller.Ticket, response);
+        context.Decision.Respond(caller.Handle, response);
     }
 
     /// <summary>
@@ -79,7 +79,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
             }
         }
 
-        context.Decision.Answer(caller.Ticket, response);
+        context.Decision.Respond(caller.Handle, response);
     }
 
     internal void DecideDelete(in GroupCaller caller, OffsetDeleteRequest request)
@@ -97,18 +97,18 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
                 foreach (var partition in topic.Partitions)
                 {
                     rows.Partitions.Add(new OffsetDeleteResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = error });
-                    if (error == ErrorCode.None) Forget(request.GroupId, topic.Name, partition.PartitionIndex);
+                    if (error == ErrorCode.None) DeleteOffset(request.GroupId, topic.Name, partition.PartitionIndex);
                 }
 
                 response.Topics.Add(rows);
             }
         }
 
-        context.Decision.Answer(caller.Ticket, response);
+        context.Decision.Respond(caller.Handle, response);
     }
 
     /// <summary>Appends tombstones for all of a group's offsets, including those in open transactions. Returns their count.</summary>
-    internal int ForgetAll(string groupId)
+    internal int DeleteAllOffsets(string groupId)
     {
         var forgotten = 0;
         foreach (var (_, topic, partition) in context.Offsets.KeysOf(groupId))
@@ -125,7 +125,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         foreach (var (topic, partition, stored) in context.Offsets.Of(groupId))
         {
-            if (!IsOfFormerTopic(topic, stored.Committed)) yield return (topic, partition, stored.Committed);
+            if (!IsForDeletedTopic(topic, stored.Committed)) yield return (topic, partition, stored.Committed);
         }
     }
 
@@ -138,7 +138,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         List<OffsetSample> samples = new(rows.Length);
         foreach (var (topic, partition, committed) in rows)
         {
-            if (!IsOfFormerTopic(topic, committed)) samples.Add(new OffsetSample(topic, partition, committed.Position));
+            if (!IsForDeletedTopic(topic, committed)) samples.Add(new OffsetSample(topic, partition, committed.Position));
         }
 
         samples.Sort(static (a, b) => a.Topic == b.Topic ? a.Partition.CompareTo(b.Partition) : string.CompareOrdinal(a.Topic, b.Topic));
@@ -160,13 +160,13 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     /// <summary>Deletes a group's expired offsets, and the group itself if it has no offsets or members left (KIP-211).</summary>
     internal void DecideExpiry(Group group, in DecisionTime now)
     {
-        var isSomethingLeft = context.Offsets.HasUnstable(group.Id);
+        var hasRemainingOffsets = context.Offsets.HasUnstable(group.Id);
         var expired = 0;
         foreach (var (topic, partition, stored) in context.Offsets.Of(group.Id))
         {
             if (!IsExpired(group, topic, partition, stored.Committed, now))
             {
-                isSomethingLeft = true;
+                hasRemainingOffsets = true;
                 continue;
             }
 
@@ -175,14 +175,14 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         }
 
         if (expired > 0) context.Observer.OffsetsRemoved(group.Id, expired);
-        if (!isSomethingLeft && group.IsDeserted) group.AppendEnd(context.Decision);
+        if (!hasRemainingOffsets && group.IsEmpty) group.AppendTombstones(context.Decision);
     }
 
     private bool IsExpired(Group group, string topic, int partition, CommittedOffset committed, in DecisionTime now)
     {
         if (context.Offsets.IsUnstable(group.Id, topic, partition)) return false;
-        if (IsOfFormerTopic(topic, committed)) return true;
-        if (group.ExpiresFrom(committed) is not { } fromMs) return false;
+        if (IsForDeletedTopic(topic, committed)) return true;
+        if (group.RetentionStartMs(committed) is not { } fromMs) return false;
         if (group.IsSubscribedTo(topic)) return false;
         return committed.ExpiresAtMs >= 0 ? now.UnixMs >= committed.ExpiresAtMs : now.UnixMs - fromMs >= context.Settings.OffsetsRetentionMs;
     }
@@ -191,7 +191,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     /// True if the topic was deleted and recreated after the commit. Resuming from the offset would skip records of the new topic. An unknown name
     /// does not count, because the metadata may be stale.
     /// </summary>
-    private bool IsOfFormerTopic(string name, CommittedOffset committed) =>
+    private bool IsForDeletedTopic(string name, CommittedOffset committed) =>
         committed.TopicId != Guid.Empty && context.Topics.TryGet(name, out var present) && present.Id != committed.TopicId;
 
     private ErrorCode CheckCommit(short version, OffsetCommitRequest request, bool isTransactional)
@@ -207,12 +207,12 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     }
 
     /// <summary>In a classic group, an offset commit counts as a heartbeat.</summary>
-    private void Touch(OffsetCommitRequest request, in DecisionTime now)
+    private void RestartSessionTimer(OffsetCommitRequest request, in DecisionTime now)
     {
         if (context.FindClassic(request.GroupId) is { State: ClassicGroupState.Stable or ClassicGroupState.PreparingRebalance } group
             && group.Find(request.MemberId) is { } member)
         {
-            rebalances.Touch(group, member, now);
+            rebalances.RestartSessionTimer(group, member, now);
         }
     }
 
@@ -220,7 +220,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
     {
         var isUnstable = requireStable && context.Offsets.IsUnstable(groupId, topic, partition);
         var committed = isUnstable ? null : context.Offsets.Find(groupId, topic, partition);
-        if (committed is not null && IsOfFormerTopic(topic, committed)) committed = null;
+        if (committed is not null && IsForDeletedTopic(topic, committed)) committed = null;
         return new OffsetFetchResponse.Partitions
         {
             PartitionIndex = partition,
@@ -231,7 +231,7 @@ internal sealed class OffsetRules(GroupContext context, RebalanceRules rebalance
         };
     }
 
-    private void Forget(string groupId, string topic, int partition)
+    private void DeleteOffset(string groupId, string topic, int partition)
     {
         if (!context.Offsets.AllOf(new OffsetKey(groupId, topic, partition)).Any()) return;
         context.Decision.Append(new OffsetRecord(groupId, topic, partition, null));

@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 public sealed record ClassicGroupRecord(string GroupId, StoredClassicGroup? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Stored is null;
+    public override bool IsTombstone => Stored is null;
 }
 
 /// <summary>The persisted state of a classic group: the last generation whose assignment was stored.</summary>

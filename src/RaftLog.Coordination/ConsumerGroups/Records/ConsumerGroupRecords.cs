@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 public sealed record ConsumerGroupRecord(string GroupId, StoredConsumerGroup? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Stored is null;
+    public override bool IsTombstone => Stored is null;
 }
 
 /// <summary>The group epoch, which is bumped whenever members, subscriptions or subscribed topics change.</summary>
@@ -23,7 +23,7 @@ public sealed record StoredConsumerGroup(int Epoch, long MetadataHash);
 public sealed record ConsumerMemberRecord(string GroupId, string MemberId, ConsumerMemberMetadata? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Stored is null;
+    public override bool IsTombstone => Stored is null;
 }
 
 /// <summary>The epoch of a group's target assignment (record type 6).</summary>
@@ -32,7 +32,7 @@ public sealed record ConsumerMemberRecord(string GroupId, string MemberId, Consu
 public sealed record TargetEpochRecord(string GroupId, StoredTargetEpoch? Stored) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Stored is null;
+    public override bool IsTombstone => Stored is null;
 }
 
 /// <summary>The epoch of a target assignment.</summary>
@@ -47,7 +47,7 @@ public sealed record StoredTargetEpoch(int Epoch, long MadeAtMs);
 public sealed record TargetAssignmentRecord(string GroupId, string MemberId, PartitionSet? Target) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Target is null;
+    public override bool IsTombstone => Target is null;
 }
 
 /// <summary>A member's current assignment (record type 8).</summary>
@@ -57,7 +57,7 @@ public sealed record TargetAssignmentRecord(string GroupId, string MemberId, Par
 public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, MemberAssignment? Current) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Current is null;
+    public override bool IsTombstone => Current is null;
 }
 
 /// <summary>The topics that a regular expression matches (record type 16).</summary>
@@ -67,7 +67,7 @@ public sealed record CurrentAssignmentRecord(string GroupId, string MemberId, Me
 public sealed record ResolvedPatternRecord(string GroupId, string Pattern, ResolvedPattern? Resolved) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Resolved is null;
+    public override bool IsTombstone => Resolved is null;
 }
 
 /// <summary>The result of resolving a regular expression.</summary>

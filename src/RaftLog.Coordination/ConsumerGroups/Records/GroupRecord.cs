@@ -5,5 +5,5 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 public abstract record GroupRecord(string GroupId)
 {
     /// <summary>True for a tombstone.</summary>
-    public abstract bool IsEnd { get; }
+    public abstract bool IsTombstone { get; }
 }

@@ -10,5 +10,5 @@ namespace RaftLog.Coordination.ConsumerGroups.Records;
 public sealed record OffsetRecord(string GroupId, string Topic, int Partition, CommittedOffset? Committed) : GroupRecord(GroupId)
 {
     /// <inheritdoc/>
-    public override bool IsEnd => Committed is null;
+    public override bool IsTombstone => Committed is null;
 }

@@ -9,41 +9,41 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class AclChanges
 {
     /// <summary>The maximum number of ACLs one request may create or delete, because they are written as one log entry.</summary>
-    private const int RulesPerRequestMax = 10_000;
+    private const int AclsPerRequestMax = 10_000;
 
     /// <summary>The maximum number of filter-to-ACL comparisons per request. This many take about 0.2 s on the controller's pump.</summary>
     private const long ComparisonsMax = 10_000_000;
 
     /// <summary>The response lists an ACL once for each filter that matches it.</summary>
-    private const int MatchesMax = 5 * RulesPerRequestMax;
+    private const int MatchesMax = 5 * AclsPerRequestMax;
 
-    private const string NoRulesYet = "ACLs are unavailable until every broker is upgraded to a release that supports them";
+    private const string AclsUnsupportedMessage = "ACLs are unavailable until every broker is upgraded to a release that supports them";
 
     /// <summary>Returns one result per ACL. An invalid ACL does not affect the others.</summary>
-    public static Decision<ImmutableArray<AclCreateResult>> Create(MetadataImage image, ImmutableArray<StandardAcl> rules)
+    public static Decision<ImmutableArray<AclCreateResult>> Create(MetadataImage image, ImmutableArray<StandardAcl> acls)
     {
-        var results = ImmutableArray.CreateBuilder<AclCreateResult>(rules.Length);
-        var known = image.AccessRules.ToBuilder();
+        var results = ImmutableArray.CreateBuilder<AclCreateResult>(acls.Length);
+        var known = image.Acls.ToBuilder();
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
-        foreach (var rule in rules)
+        foreach (var acl in acls)
         {
-            var problem = Check(image, rule);
+            var problem = Check(image, acl);
             results.Add(problem);
-            if (problem.Error == ErrorCode.None && known.Add(rule)) records.Add(new AddAclRecord(rule));
+            if (problem.Error == ErrorCode.None && known.Add(acl)) records.Add(new AddAclRecord(acl));
         }
 
-        if (records.Count <= RulesPerRequestMax) return new(records.ToImmutable(), results.MoveToImmutable());
+        if (records.Count <= AclsPerRequestMax) return new(records.ToImmutable(), results.MoveToImmutable());
         var tooMany = new AclCreateResult(ErrorCode.PolicyViolation, "Unable to perform excessively large batch operation.");
-        return new([], [.. rules.Select(_ => tooMany)]);
+        return new([], [.. acls.Select(_ => tooMany)]);
     }
 
     /// <summary>Returns one result per filter. An ACL that matches several filters is listed in each of their results.</summary>
     public static Decision<ImmutableArray<AclDeleteResult>> Delete(MetadataImage image, ImmutableArray<StandardAclFilter> filters)
     {
-        var (rules, matches) = (image.AccessRules.ToArray(), 0);
-        var byName = rules.ToLookup(static rule => rule.Name, StringComparer.Ordinal);
+        var (acls, matches) = (image.Acls.ToArray(), 0);
+        var byName = acls.ToLookup(static acl => acl.Name, StringComparer.Ordinal);
         if (filters.Sum(filter => (long)Candidates(filter).Count()) > ComparisonsMax)
-            return RejectAll($"Cannot apply more than {ComparisonsMax / rules.Length} such filters in a single delete operation.");
+            return RejectAll($"Cannot apply more than {ComparisonsMax / acls.Length} such filters in a single delete operation.");
         var results = ImmutableArray.CreateBuilder<AclDeleteResult>(filters.Length);
         var gone = new SortedSet<StandardAcl>(StandardAcl.Order);
         foreach (var filter in filters)
@@ -57,34 +57,34 @@ internal static class AclChanges
             results.Add(result);
         }
 
-        if (gone.Count <= RulesPerRequestMax) return new([.. gone.Select(static rule => new DeleteAclRecord(rule))], results.MoveToImmutable());
+        if (gone.Count <= AclsPerRequestMax) return new([.. gone.Select(static acl => new DeleteAclRecord(acl))], results.MoveToImmutable());
 
         // Reject the whole request, because a partial deletion could go unnoticed.
-        return RejectAll($"Cannot remove more than {RulesPerRequestMax} acls in a single delete operation.");
+        return RejectAll($"Cannot remove more than {AclsPerRequestMax} acls in a single delete operation.");
 
-        IEnumerable<StandardAcl> Candidates(StandardAclFilter filter) => filter is { Name: { } name, Pattern: not AclPattern.Match } ? byName[name] : rules;
+        IEnumerable<StandardAcl> Candidates(StandardAclFilter filter) => filter is { Name: { } name, Pattern: not AclPattern.Match } ? byName[name] : acls;
 
         Decision<ImmutableArray<AclDeleteResult>> RejectAll(string message) =>
             new([], [.. Enumerable.Repeat(new AclDeleteResult([], ErrorCode.InvalidRequest, message), filters.Length)]);
     }
 
-    private static AclCreateResult Check(MetadataImage image, StandardAcl rule)
+    private static AclCreateResult Check(MetadataImage image, StandardAcl acl)
     {
-        if (image.FormatLevel < ClusterFeatures.AccessLevel) return new(ErrorCode.UnsupportedVersion, NoRulesYet);
-        if (rule.Resource == AclResource.Cluster && rule.Name != StandardAcl.ClusterName) return Refused($"The only valid name for the CLUSTER resource is {StandardAcl.ClusterName}");
-        if (rule.Name.Length == 0) return Refused("Invalid empty resource name");
-        if (rule.Resource is not (>= AclResource.Topic and <= AclResource.User)) return Refused($"Invalid resourceType {Shout(rule.Resource, AclResource.Any)}");
-        if (rule.Pattern is not (AclPattern.Literal or AclPattern.Prefixed))
-            return Refused($"Invalid patternType {(rule.Pattern == AclPattern.Match ? "MATCH" : Shout(rule.Pattern, AclPattern.Any))}");
-        if (rule.Operation is not (>= AclOperation.All and <= AclOperation.TwoPhaseCommit)) return Refused($"Invalid operation {Shout(rule.Operation, AclOperation.Any)}");
-        if (rule.Permission is not (AclPermission.Deny or AclPermission.Allow)) return Refused($"Invalid permissionType {Shout(rule.Permission, AclPermission.Any)}");
-        return rule.Principal.Contains(':', StringComparison.Ordinal)
+        if (image.FormatLevel < ClusterFeatures.AclsLevel) return new(ErrorCode.UnsupportedVersion, AclsUnsupportedMessage);
+        if (acl.Resource == AclResource.Cluster && acl.Name != StandardAcl.ClusterName) return Rejected($"The only valid name for the CLUSTER resource is {StandardAcl.ClusterName}");
+        if (acl.Name.Length == 0) return Rejected("Invalid empty resource name");
+        if (acl.Resource is not (>= AclResource.Topic and <= AclResource.User)) return Rejected($"Invalid resourceType {KafkaEnumName(acl.Resource, AclResource.Any)}");
+        if (acl.Pattern is not (AclPattern.Literal or AclPattern.Prefixed))
+            return Rejected($"Invalid patternType {(acl.Pattern == AclPattern.Match ? "MATCH" : KafkaEnumName(acl.Pattern, AclPattern.Any))}");
+        if (acl.Operation is not (>= AclOperation.All and <= AclOperation.TwoPhaseCommit)) return Rejected($"Invalid operation {KafkaEnumName(acl.Operation, AclOperation.Any)}");
+        if (acl.Permission is not (AclPermission.Deny or AclPermission.Allow)) return Rejected($"Invalid permissionType {KafkaEnumName(acl.Permission, AclPermission.Any)}");
+        return acl.Principal.Contains(':', StringComparison.Ordinal)
             ? new()
-            : Refused($"Could not parse principal from `{rule.Principal}` (no colon is present separating the principal type from the principal name)");
+            : Rejected($"Could not parse principal from `{acl.Principal}` (no colon is present separating the principal type from the principal name)");
     }
 
-    private static AclCreateResult Refused(string message) => new(ErrorCode.InvalidRequest, message);
+    private static AclCreateResult Rejected(string message) => new(ErrorCode.InvalidRequest, message);
 
-    private static string Shout<T>(T value, T any)
+    private static string KafkaEnumName<T>(T value, T any)
         where T : struct, Enum => EqualityComparer<T>.Default.Equals(value, any) ? "ANY" : "UNKNOWN";
 }

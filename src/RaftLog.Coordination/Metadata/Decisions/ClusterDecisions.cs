@@ -34,23 +34,23 @@ internal static class ClusterDecisions
     {
         if (broker.Id.IsNone || broker.NodeUuid == Guid.Empty)
         {
-            return Refuse(ErrorCode.InvalidRegistration, "A broker registration requires a non-negative node id and a data directory UUID.");
+            return Reject(ErrorCode.InvalidRegistration, "A broker registration requires a non-negative node id and a data directory UUID.");
         }
 
         if (broker.FormatLevelMin > image.FormatLevel || broker.FormatLevelMax < image.FormatLevel)
         {
-            return Refuse(
+            return Reject(
                 ErrorCode.UnsupportedVersion,
                 $"Broker {broker.Id} supports format levels {broker.FormatLevelMin} to {broker.FormatLevelMax};"
                 + $" this cluster is at {image.FormatLevel}. Start it with the release that the other brokers run.");
         }
 
-        var raised = Raise(image, image.Brokers.SetItem(broker.Id.Value, broker).Values, formatLevelMax);
+        var raised = RaiseFormatLevel(image, image.Brokers.SetItem(broker.Id.Value, broker).Values, formatLevelMax);
         if (image.TryGetBroker(broker.Id, out var known))
         {
             if (known.NodeUuid != broker.NodeUuid && !known.IsFenced)
             {
-                return Refuse(
+                return Reject(
                     ErrorCode.DuplicateBrokerRegistration,
                     $"Another broker is registered with that broker id: {broker.Id} is live with data directory {known.NodeUuid.ToKafkaString()}.");
             }
@@ -78,7 +78,7 @@ internal static class ClusterDecisions
     /// <param name="node">The broker to remove permanently.</param>
     /// <param name="formatLevelMax">The newest format level that the controller can run.</param>
     public static Decision<MetadataResult> Unregister(MetadataImage image, NodeId node, int formatLevelMax) => image.TryGetBroker(node, out _)
-        ? new([new UnregisterBrokerRecord(node), .. Raise(image, image.Brokers.Remove(node.Value).Values, formatLevelMax)], MetadataResult.Done)
+        ? new([new UnregisterBrokerRecord(node), .. RaiseFormatLevel(image, image.Brokers.Remove(node.Value).Values, formatLevelMax)], MetadataResult.Done)
         : NotRegistered(node);
 
     public static Decision<MetadataResult> ConfirmDeletions(MetadataImage image, NodeId node, ImmutableArray<Guid> topicIds)
@@ -115,7 +115,7 @@ internal static class ClusterDecisions
     /// Raises the format level, irreversibly, once every registered broker supports a higher level. This happens when the last old broker is upgraded
     /// or unregistered.
     /// </summary>
-    private static ImmutableArray<MetadataRecord> Raise(MetadataImage image, IEnumerable<BrokerImage> brokers, int formatLevelMax)
+    private static ImmutableArray<MetadataRecord> RaiseFormatLevel(MetadataImage image, IEnumerable<BrokerImage> brokers, int formatLevelMax)
     {
         var level = brokers.Select(static broker => broker.FormatLevelMax).Append(formatLevelMax).Min();
         return level > image.FormatLevel ? [new FormatLevelRecord(level)] : [];
@@ -150,7 +150,7 @@ internal static class ClusterDecisions
         a.Endpoints.SequenceEqual(b.Endpoints) && a with { Endpoints = b.Endpoints } == b;
 
     internal static Decision<MetadataResult> NotRegistered(NodeId node) =>
-        Refuse(ErrorCode.BrokerIdNotRegistered, $"Broker ID {node} is not currently registered");
+        Reject(ErrorCode.BrokerIdNotRegistered, $"Broker ID {node} is not currently registered");
 
-    private static Decision<MetadataResult> Refuse(ErrorCode error, string message) => new([], new(error, message));
+    private static Decision<MetadataResult> Reject(ErrorCode error, string message) => new([], new(error, message));
 }

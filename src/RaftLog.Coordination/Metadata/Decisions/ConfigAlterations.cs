@@ -40,13 +40,13 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
     {
         if (HasRepeatedKey(request.Alterations.Select(static alteration => alteration.Name)))
         {
-            return Refuse(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
+            return Reject(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
         }
 
         var nulls = request.Alterations.Where(static a => a.Operation != ConfigOperation.Delete && a.Value is null).Select(static a => a.Name).ToList();
         if (nulls.Count > 0)
         {
-            return Refuse(target, ErrorCode.InvalidRequest, $"Null value not supported for : {string.Join(",", nulls)}");
+            return Reject(target, ErrorCode.InvalidRequest, $"Null value not supported for : {string.Join(",", nulls)}");
         }
 
         var after = target.Configs.ToBuilder();
@@ -67,7 +67,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                     break;
                 case ConfigOperation.Append or ConfigOperation.Subtract when definition.Type != ConfigType.List:
                     var verb = operation == ConfigOperation.Append ? "APPEND" : "SUBTRACT";
-                    return Refuse(target, ErrorCode.InvalidConfig, $"Can't {verb} to key {name} because its type is not LIST.");
+                    return Reject(target, ErrorCode.InvalidConfig, $"Can't {verb} to key {name} because its type is not LIST.");
                 case ConfigOperation.Append:
                     after[name] = Append(Current(target, definition), value!);
                     break;
@@ -75,7 +75,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
                     after[name] = Subtract(Current(target, definition), value!);
                     break;
                 default:
-                    return Refuse(target, ErrorCode.InvalidRequest, $"Unknown operations type {(sbyte)operation}");
+                    return Reject(target, ErrorCode.InvalidRequest, $"Unknown operations type {(sbyte)operation}");
             }
         }
 
@@ -86,14 +86,14 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
     {
         if (HasRepeatedKey(request.Configs.Select(static config => config.Key)))
         {
-            return Refuse(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
+            return Reject(target, ErrorCode.InvalidRequest, "Error due to duplicate config keys");
         }
 
         var nulls = request.Configs.Where(static config => config.Value is null).Select(static config => config.Key).ToList();
         if (nulls.Count > 0)
         {
             var kind = target.Resource.Type == ConfigResourceType.Topic ? "topic" : "broker";
-            return Refuse(target, ErrorCode.InvalidConfig, $"Null value not supported for {kind} configs: {string.Join(",", nulls)}");
+            return Reject(target, ErrorCode.InvalidConfig, $"Null value not supported for {kind} configs: {string.Join(",", nulls)}");
         }
 
         var after = MetadataImage.NoConfigs.ToBuilder();
@@ -119,7 +119,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             if (!after.ContainsKey(name)) changes.Add(new(name, null));
         }
 
-        if (Check(target, after, changes) is { } refused) return refused;
+        if (Check(target, after, changes) is { } rejected) return rejected;
         if (changes.Count > 0) _records.Add(target.RecordOf(changes.ToImmutable()));
         return new(target.Resource);
     }
@@ -130,7 +130,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         if (target.Topic is { } topic)
         {
             return TopicConfigRules.Check(after, topic.IsInternal) is { } wrongTopic
-                ? Refuse(target, ErrorCode.InvalidConfig, wrongTopic)
+                ? Reject(target, ErrorCode.InvalidConfig, wrongTopic)
                 : null;
         }
 
@@ -138,7 +138,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         if (readOnly.Count > 0)
         {
             var text = $"Cannot update these configs dynamically: Set({string.Join(", ", readOnly)})";
-            return Refuse(target, ErrorCode.InvalidRequest, text);
+            return Reject(target, ErrorCode.InvalidRequest, text);
         }
 
         foreach (var (name, value) in after)
@@ -146,13 +146,13 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             // A later release may have stored a config that this release does not know.
             if ((TopicConfigRules.CheckLength(value) ?? target.Registry.Find(name)?.Check(value)) is { } wrong)
             {
-                return Refuse(target, ErrorCode.InvalidConfig, wrong);
+                return Reject(target, ErrorCode.InvalidConfig, wrong);
             }
         }
 
         foreach (var (name, value) in changes)
         {
-            if (value is not null && target.Registry.Find(name)?.CheckDynamic(value) is { } tooLow) return Refuse(target, ErrorCode.InvalidConfig, tooLow);
+            if (value is not null && target.Registry.Find(name)?.CheckDynamic(value) is { } tooLow) return Reject(target, ErrorCode.InvalidConfig, tooLow);
         }
 
         return null;
@@ -164,11 +164,11 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         switch (resource.Type)
         {
             case ConfigResourceType.Topic when resource.Name.Length == 0:
-                return Refuse(resource, ErrorCode.InvalidRequest, "Default topic resources are not allowed.");
+                return Reject(resource, ErrorCode.InvalidRequest, "Default topic resources are not allowed.");
             case ConfigResourceType.Topic when TopicNames.Check(resource.Name) is { } wrong:
-                return Refuse(resource, ErrorCode.InvalidTopicException, wrong);
+                return Reject(resource, ErrorCode.InvalidTopicException, wrong);
             case ConfigResourceType.Topic when !image.TryGetTopic(resource.Name, out _):
-                return Refuse(resource, ErrorCode.UnknownTopicOrPartition, $"The topic '{resource.Name}' does not exist.");
+                return Reject(resource, ErrorCode.UnknownTopicOrPartition, $"The topic '{resource.Name}' does not exist.");
             case ConfigResourceType.Topic:
                 var topic = image.TopicsByName[resource.Name];
                 target = new(resource, TopicConfigs.Registry, topic.Configs, topic, NodeId.None);
@@ -179,7 +179,7 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
             case ConfigResourceType.Broker:
                 return FindBroker(resource, out target);
             default:
-                return Refuse(resource, ErrorCode.InvalidRequest, $"Unknown resource type {(sbyte)resource.Type}");
+                return Reject(resource, ErrorCode.InvalidRequest, $"Unknown resource type {(sbyte)resource.Type}");
         }
     }
 
@@ -188,13 +188,13 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
         target = null;
         if (!int.TryParse(resource.Name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var id))
         {
-            return Refuse(resource, ErrorCode.InvalidRequest, $"Unable to parse broker name as a base 10 number. It is '{resource.Name}'.");
+            return Reject(resource, ErrorCode.InvalidRequest, $"Unable to parse broker name as a base 10 number. It is '{resource.Name}'.");
         }
 
-        if (id < 0) return Refuse(resource, ErrorCode.InvalidRequest, $"Invalid negative broker ID. It is {id}.");
+        if (id < 0) return Reject(resource, ErrorCode.InvalidRequest, $"Invalid negative broker ID. It is {id}.");
         if (!image.Brokers.ContainsKey(id))
         {
-            return Refuse(resource, ErrorCode.BrokerIdNotRegistered, $"No broker with id {id} found.");
+            return Reject(resource, ErrorCode.BrokerIdNotRegistered, $"No broker with id {id} found.");
         }
 
         var configs = image.BrokerConfigs.GetValueOrDefault(id, MetadataImage.NoConfigs);
@@ -224,20 +224,20 @@ internal sealed class ConfigAlterations(MetadataImage image, ConfigLookup lookup
 
     private static AlterConfigsResult Unknown(Target target, string name)
     {
-        if (target.Topic is null && TuningConfigs.IsRefused(name))
+        if (target.Topic is null && TuningConfigs.IsRejected(name))
         {
-            return Refuse(
+            return Reject(
                 target, ErrorCode.InvalidRequest,
                 $"Cannot update these configs dynamically: Set({name}). This security or client limit setting applies only through its broker.yaml equivalent, if there is one.");
         }
 
         var kind = target.Topic is null ? "broker" : "topic";
-        return Refuse(target, ErrorCode.InvalidConfig, $"Unknown {kind} config name: {name}{target.Registry.SuggestionFor(name)}");
+        return Reject(target, ErrorCode.InvalidConfig, $"Unknown {kind} config name: {name}{target.Registry.SuggestionFor(name)}");
     }
 
-    private static AlterConfigsResult Refuse(Target target, ErrorCode error, string message) => new(target.Resource, error, message);
+    private static AlterConfigsResult Reject(Target target, ErrorCode error, string message) => new(target.Resource, error, message);
 
-    private static AlterConfigsResult Refuse(ConfigResource resource, ErrorCode error, string message) => new(resource, error, message);
+    private static AlterConfigsResult Reject(ConfigResource resource, ErrorCode error, string message) => new(resource, error, message);
 
     /// <summary>An existing resource and its overrides.</summary>
     private sealed record Target(

@@ -21,7 +21,7 @@ internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (Nod
         var results = ImmutableArray.CreateBuilder<ElectionResult>();
         if (partitions is { } named)
         {
-            foreach (var (name, partition) in named) results.Add(Find(image, name, partition, out var topic) ?? One(topic!, topic!.Partitions[partition]));
+            foreach (var (name, partition) in named) results.Add(Find(image, name, partition, out var topic) ?? DecidePartition(topic!, topic!.Partitions[partition]));
             return results.ToImmutable();
         }
 
@@ -29,7 +29,7 @@ internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (Nod
         {
             foreach (var partition in topic.Partitions)
             {
-                var result = One(topic, partition);
+                var result = DecidePartition(topic, partition);
                 if (result.Error != ErrorCode.ElectionNotNeeded) results.Add(result);
             }
         }
@@ -46,23 +46,23 @@ internal sealed class LeaderElection(MetadataImage image, Func<RaftGroupId, (Nod
             : new(name, partition, ErrorCode.UnknownTopicOrPartition, $"No such partition as {name}-{partition}");
     }
 
-    private ElectionResult One(TopicImage topic, PartitionImage partition)
+    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition)
     {
         var (leader, epoch) = leaderOf(topic.GroupOf(partition.Index));
         var hasLeader = IsLive(leader);
         var preferred = partition.PreferredLeader;
         if (hasLeader && leader == preferred)
         {
-            return Refuse(ErrorCode.ElectionNotNeeded, NotNeeded);
+            return Reject(ErrorCode.ElectionNotNeeded, NotNeeded);
         }
 
         var canLead = hasLeader && IsLive(preferred) && partition.State.InSync.Contains(preferred)
             && partition.State.Voters.Any(voter => voter.Node == preferred);
         return canLead
             ? new(topic.Name, partition.Index, Transfer: new(topic.GroupOf(partition.Index), leader, epoch, preferred))
-            : Refuse(ErrorCode.PreferredLeaderNotAvailable, "The preferred leader was not available.");
+            : Reject(ErrorCode.PreferredLeaderNotAvailable, "The preferred leader was not available.");
 
-        ElectionResult Refuse(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
+        ElectionResult Reject(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
     }
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;

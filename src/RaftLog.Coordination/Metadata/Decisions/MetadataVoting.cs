@@ -15,37 +15,37 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
 {
     public Decision<MetadataResult> Set(ImmutableSortedSet<int> voters)
     {
-        if (voters.IsEmpty) return Refuse(ErrorCode.InvalidRequest, "The metadata quorum needs at least one voter.");
+        if (voters.IsEmpty) return Reject(ErrorCode.InvalidRequest, "The metadata quorum needs at least one voter.");
         foreach (var voter in voters)
         {
             if (!image.Brokers.ContainsKey(voter) && !image.MetadataVoters.Contains(voter)) return ClusterDecisions.NotRegistered(new NodeId(voter));
         }
 
         if (voters.SetEquals(image.MetadataVoters)) return new([], MetadataResult.Done);
-        return new([new MetadataVotersRecord(voters), .. Remember(voters), .. RaiseInternalTopics(voters.Count)], MetadataResult.Done);
+        return new([new MetadataVotersRecord(voters), .. AutoJoinConfigRecords(voters), .. RaiseInternalReplicationFactors(voters.Count)], MetadataResult.Done);
     }
 
     /// <summary>Returns the seed brokers that should auto-join the voter set now; may be empty.</summary>
     /// <remarks>
     /// Two voters are less available than one, because both must be up. So the voter count is kept odd while more seeds are expected.
     /// </remarks>
-    public static ImmutableSortedSet<int> FindSeats(MetadataImage image, ImmutableSortedSet<int> seeds)
+    public static ImmutableSortedSet<int> FindAutoJoinVoters(MetadataImage image, ImmutableSortedSet<int> seeds)
     {
         if (image.MetadataVoters.IsEmpty) return [];
-        var wanted = seeds.Except(image.MetadataVoters).Where(seed => JoinsByItself(image, seed)).ToImmutableSortedSet();
+        var wanted = seeds.Except(image.MetadataVoters).Where(seed => IsAutoJoinEnabled(image, seed)).ToImmutableSortedSet();
         var present = wanted.Where(seed => image.Brokers.TryGetValue(seed, out var broker) && !broker.IsFenced).ToImmutableSortedSet();
         var isEven = (image.MetadataVoters.Count + present.Count) % 2 == 0;
         return isEven && present.Count < wanted.Count && !present.IsEmpty ? present.Remove(present.Max) : present;
     }
 
-    private static bool JoinsByItself(MetadataImage image, int node)
+    private static bool IsAutoJoinEnabled(MetadataImage image, int node)
     {
         var value = image.FindBrokerConfig(new NodeId(node), BrokerConfigs.ControllerQuorumAutoJoinEnable)
             ?? image.DefaultBrokerConfigs.GetValueOrDefault(BrokerConfigs.ControllerQuorumAutoJoinEnable);
         return !"false".Equals(value?.Trim(), StringComparison.OrdinalIgnoreCase);
     }
 
-    private IEnumerable<MetadataRecord> Remember(ImmutableSortedSet<int> voters)
+    private IEnumerable<MetadataRecord> AutoJoinConfigRecords(ImmutableSortedSet<int> voters)
     {
         foreach (var removed in image.MetadataVoters.Except(voters))
         {
@@ -65,19 +65,19 @@ internal sealed class MetadataVoting(MetadataImage image, ConfigLookup lookup)
     /// Adds replicas to internal topics when voters are added. These topics have one replica per voter, up to the configured replication factor. A
     /// partition with a different replica count was changed by an operator, and is skipped.
     /// </summary>
-    private ImmutableArray<MetadataRecord> RaiseInternalTopics(int voters)
+    private ImmutableArray<MetadataRecord> RaiseInternalReplicationFactors(int voters)
     {
         if (image.MetadataVoters.IsEmpty) return [];
         var settings = lookup.BrokerSettings(image);
-        var moves = new Reassignment(image);
+        var reassignment = new Reassignment(image);
         foreach (var topic in image.TopicsByName.Values.Where(static topic => topic.IsInternal))
         {
             var wanted = TopicCreation.InternalReplicationFactor(topic.Name, settings);
-            moves.Raise(topic, Math.Min(wanted, image.MetadataVoters.Count), Math.Min(wanted, Math.Min(voters, image.Brokers.Count)));
+            reassignment.RaiseReplicationFactor(topic, Math.Min(wanted, image.MetadataVoters.Count), Math.Min(wanted, Math.Min(voters, image.Brokers.Count)));
         }
 
-        return moves.Records();
+        return reassignment.Records();
     }
 
-    private static Decision<MetadataResult> Refuse(ErrorCode error, string message) => new([], new(error, message));
+    private static Decision<MetadataResult> Reject(ErrorCode error, string message) => new([], new(error, message));
 }

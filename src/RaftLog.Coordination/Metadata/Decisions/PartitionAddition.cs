@@ -8,7 +8,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal static class PartitionAddition
 {
     public static Decision<ImmutableArray<CreatePartitionsResult>> Decide(
-        MetadataImage image, ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, ReplicaLimit limit, TopicMutationCheck? veto = null)
+        MetadataImage image, ImmutableArray<NewPartitionsSpec> topics, bool validateOnly, ReplicaLimit limit, TopicMutationCheck? mutationCheck = null)
     {
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         var results = ImmutableArray.CreateBuilder<CreatePartitionsResult>(topics.Length);
@@ -18,14 +18,14 @@ internal static class PartitionAddition
         foreach (var growth in topics.DistinctBy(static topic => topic.Topic, StringComparer.Ordinal))
         {
             var result = repeated.Contains(growth.Topic)
-                ? Refuse(growth, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
+                ? Reject(growth, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
                 : Check(image, growth, ref added, out var record) ?? Grow(record!);
             results.Add(result);
 
             CreatePartitionsResult Grow(AddPartitionsRecord record)
             {
-                if (limit.TryAdd(record.Partitions) is { } tooMany) return Refuse(growth, ErrorCode.PolicyViolation, tooMany);
-                if (veto?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text)) return Refuse(growth, error, text);
+                if (limit.TryAdd(record.Partitions) is { } tooMany) return Reject(growth, ErrorCode.PolicyViolation, tooMany);
+                if (mutationCheck?.Invoke(growth.Topic, record.Partitions.Length) is var (error, text)) return Reject(growth, error, text);
                 records.Add(record with
                 {
                     Partitions = new WitnessPlacement(image, record.TopicId).Complete(record.Partitions, record.FirstPartition),
@@ -43,28 +43,28 @@ internal static class PartitionAddition
         record = null;
         if (!image.TryGetTopic(growth.Topic, out var topic))
         {
-            return Refuse(growth, ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
+            return Reject(growth, ErrorCode.UnknownTopicOrPartition, MetadataErrorMessages.UnknownTopicOrPartition);
         }
 
         if (topic.IsInternal)
         {
             // A coordinator finds its keys by hash modulo the number of partitions.
-            return Refuse(growth, ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal; its number of partitions is fixed.");
+            return Reject(growth, ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' is internal; its number of partitions is fixed.");
         }
 
         var before = topic.Partitions.Length;
-        if (growth.Count == before) return Refuse(growth, ErrorCode.InvalidPartitions, $"Topic already has {before} partition(s).");
+        if (growth.Count == before) return Reject(growth, ErrorCode.InvalidPartitions, $"Topic already has {before} partition(s).");
         if (growth.Count < before)
         {
             var text = $"The topic {topic.Name} currently has {before} partition(s); {growth.Count} would not be an increase.";
-            return Refuse(growth, ErrorCode.InvalidPartitions, text);
+            return Reject(growth, ErrorCode.InvalidPartitions, text);
         }
 
         var count = growth.Count - before;
         added += count;
         if (added > TopicCreation.PartitionsPerRequestMax)
         {
-            return Refuse(growth, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(added));
+            return Reject(growth, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(added));
         }
 
         return growth.Assignments is { } assignments
@@ -76,9 +76,9 @@ internal static class PartitionAddition
         MetadataImage image, TopicImage topic, NewPartitionsSpec growth, int count, out AddPartitionsRecord? record)
     {
         record = null;
-        if (ReplicaPlacement.Refuse(image, topic.ReplicationFactor) is { } reason)
+        if (ReplicaPlacement.CheckReplicationFactor(image, topic.ReplicationFactor) is { } reason)
         {
-            return Refuse(growth, ErrorCode.InvalidReplicationFactor, reason);
+            return Reject(growth, ErrorCode.InvalidReplicationFactor, reason);
         }
 
         var first = topic.Partitions.Length;
@@ -98,7 +98,7 @@ internal static class PartitionAddition
         if (assignments.Length != count)
         {
             var text = $"Attempted to add {count} additional partition(s), but only {assignments.Length} assignment(s) were specified.";
-            return Refuse(growth, ErrorCode.InvalidReplicaAssignment, text);
+            return Reject(growth, ErrorCode.InvalidReplicaAssignment, text);
         }
 
         var first = topic.Partitions.Length;
@@ -108,7 +108,7 @@ internal static class PartitionAddition
             var partition = first + partitions.Count;
             if (ReplicaPlacement.CheckAssignment(image, brokers, partition, topic.ReplicationFactor, out var replicas) is { } wrong)
             {
-                return Refuse(growth, ErrorCode.InvalidReplicaAssignment, wrong);
+                return Reject(growth, ErrorCode.InvalidReplicaAssignment, wrong);
             }
 
             partitions.Add(replicas);
@@ -118,6 +118,6 @@ internal static class PartitionAddition
         return null;
     }
 
-    private static CreatePartitionsResult Refuse(NewPartitionsSpec growth, ErrorCode error, string? message) =>
+    private static CreatePartitionsResult Reject(NewPartitionsSpec growth, ErrorCode error, string? message) =>
         new(growth.Topic, error, message);
 }

@@ -18,10 +18,10 @@ internal static class PartitionReporting
     {
         if (!image.TryGetBroker(reporter, out _))
         {
-            return Refuse(ErrorCode.BrokerIdNotRegistered, $"Broker ID {reporter} is not currently registered");
+            return Reject(ErrorCode.BrokerIdNotRegistered, $"Broker ID {reporter} is not currently registered");
         }
 
-        if (rows.Length > RowsMax) return Refuse(ErrorCode.InvalidRequest, $"A partition state report may contain at most {RowsMax} partitions.");
+        if (rows.Length > RowsMax) return Reject(ErrorCode.InvalidRequest, $"A partition state report may contain at most {RowsMax} partitions.");
         var states = ImmutableArray.CreateBuilder<PartitionStateRow>();
         var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
         foreach (var row in rows.DistinctBy(static row => row.Group))
@@ -29,18 +29,18 @@ internal static class PartitionReporting
             if (!image.TryGetPartition(row.Group, out var partition)) continue;
             if (StateOf(reporter, row) is not { } state)
             {
-                return Refuse(ErrorCode.InvalidRequest, $"The reported state of {row.Group} is inconsistent.");
+                return Reject(ErrorCode.InvalidRequest, $"The reported state of {row.Group} is inconsistent.");
             }
 
             if (state.LeaderEpoch == partition.LeaderEpoch && reporter != partition.Leader)
             {
-                return Refuse(
+                return Reject(
                     ErrorCode.InvalidRequest, $"Brokers {partition.Leader} and {reporter} both claim to lead {row.Group} in epoch {state.LeaderEpoch}.");
             }
 
             if (!state.Supersedes(partition.State)) continue;
             states.Add(new(row.Group, state));
-            if (partition.IsMoving && (partition with { State = state }).Consists(partition.Target)) ended.Add(new(row.Group, IsReached: true));
+            if (partition.HasTarget && (partition with { State = state }).HasExactVoters(partition.Target)) ended.Add(new(row.Group, IsReached: true));
         }
 
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
@@ -67,5 +67,5 @@ internal static class PartitionReporting
         };
     }
 
-    private static Decision<MetadataResult> Refuse(ErrorCode error, string message) => new([], new(error, message));
+    private static Decision<MetadataResult> Reject(ErrorCode error, string message) => new([], new(error, message));
 }

@@ -35,7 +35,7 @@ internal static class QuotaAlterations
 
     private static (ErrorCode Error, string? Message) Check(MetadataImage image, ImmutableArray<QuotaAlteration> rows)
     {
-        if (image.FormatLevel < ClusterFeatures.AccessLevel)
+        if (image.FormatLevel < ClusterFeatures.AclsLevel)
             return (ErrorCode.UnsupportedVersion, "Quotas are unavailable until every broker is upgraded to a release that supports them");
         if (rows[0].Entity.Parts == 0) return (ErrorCode.InvalidRequest, "Invalid empty client quota entity");
         var isRepeated = rows.Length > 1 || rows[0].Changes.DistinctBy(static change => change.Name).Count() < rows[0].Changes.Count;
@@ -55,15 +55,15 @@ internal static class QuotaAlterations
             case QuotaKeys.RequestPercentage or QuotaKeys.ControllerMutationRate when !isOfAddress:
                 return IsPositive(value) ? null : TooSmall(name);
             case QuotaKeys.ProducerByteRate or QuotaKeys.ConsumerByteRate when !isOfAddress:
-                return CheckWhole(name, value, long.MaxValue, "a LONG");
+                return CheckInteger(name, value, long.MaxValue, "a LONG");
             case QuotaKeys.ConnectionCreationRate when isOfAddress:
-                return CheckWhole(name, value, int.MaxValue, "an INT");
+                return CheckInteger(name, value, int.MaxValue, "an INT");
             default:
                 return $"Invalid configuration key {name}";
         }
     }
 
-    private static string? CheckWhole(string name, double value, double max, string type)
+    private static string? CheckInteger(string name, double value, double max, string type)
     {
         if (!IsPositive(value)) return TooSmall(name);
         if (value > max) return $"Proposed value for {name} is too large for {type}.";

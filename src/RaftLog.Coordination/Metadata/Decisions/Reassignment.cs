@@ -14,7 +14,7 @@ namespace RaftLog.Coordination.Metadata.Decisions;
 internal sealed class Reassignment(MetadataImage image)
 {
     /// <summary>The maximum number of partitions that add or replace a witness concurrently.</summary>
-    private const int WitnessMovesMax = 100;
+    private const int WitnessReassignmentsMax = 100;
 
     private readonly Dictionary<RaftGroupId, ImmutableArray<ReplicaIdentity>> _targets = [];
     private readonly Dictionary<RaftGroupId, bool> _ended = [];
@@ -39,8 +39,8 @@ internal sealed class Reassignment(MetadataImage image)
         {
             foreach (var partition in topic.Partitions)
             {
-                var wanted = partition.IsMoving ? partition.Target : partition.Assignment;
-                if (!partition.IsMoving && wanted.Length == 1) continue;
+                var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
+                if (!partition.HasTarget && wanted.Length == 1) continue;
                 if (wanted.Contains(before)) _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before, after);
                 else if (wanted.Contains(before.AsWitness())) _targets[topic.GroupOf(partition.Index)] = wanted.Replace(before.AsWitness(), after.AsWitness());
             }
@@ -59,16 +59,16 @@ internal sealed class Reassignment(MetadataImage image)
     /// </remarks>
     public ImmutableArray<MetadataRecord> ReconcileWitnesses()
     {
-        var room = WitnessMovesMax - image.TopicsById.Values.Sum(static topic => topic.Partitions.Count(static p => p.IsMoving && !p.IsReassigning));
+        var room = WitnessReassignmentsMax - image.TopicsById.Values.Sum(static topic => topic.Partitions.Count(static p => p.HasTarget && !p.IsReassigning));
         foreach (var topic in image.TopicsById.Values.OrderBy(static topic => topic.Id))
         {
             foreach (var partition in topic.Partitions)
             {
                 if (_targets.Count >= room) return Records();
-                var isInPlace = partition.Consists(partition.Assignment);
-                if (partition.IsMoving || (isInPlace && HasItsWitness(partition)) || !CanMove(partition)) continue;
+                var isInPlace = partition.HasExactVoters(partition.Assignment);
+                if (partition.HasTarget || (isInPlace && HasItsWitness(partition)) || !CanReassign(partition)) continue;
                 var wanted = WitnessesOf(topic).Complete(partition.Assignment.Copies(), partition);
-                if (!isInPlace || !wanted.SequenceEqual(partition.Assignment)) MoveTo(topic.GroupOf(partition.Index), partition, wanted);
+                if (!isInPlace || !wanted.SequenceEqual(partition.Assignment)) ReassignTo(topic.GroupOf(partition.Index), partition, wanted);
             }
         }
 
@@ -89,7 +89,7 @@ internal sealed class Reassignment(MetadataImage image)
     }
 
     /// <summary>A partition without a live majority could not add a witness, and would occupy a slot that other partitions need.</summary>
-    private bool CanMove(PartitionImage partition) =>
+    private bool CanReassign(PartitionImage partition) =>
         partition.State.IsReported && IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;
@@ -98,14 +98,14 @@ internal sealed class Reassignment(MetadataImage image)
     /// Raises the replication factor to <paramref name="after"/> for partitions that have, or are being reassigned to, <paramref name="before"/> data
     /// replicas.
     /// </summary>
-    public void Raise(TopicImage topic, int before, int after)
+    public void RaiseReplicationFactor(TopicImage topic, int before, int after)
     {
-        if (after <= before || ReplicaPlacement.Refuse(image, (short)after) is not null) return;
+        if (after <= before || ReplicaPlacement.CheckReplicationFactor(image, (short)after) is not null) return;
         var places = ReplicaPlacement.Place(image, topic.Id, 0, topic.Partitions.Length, (short)after);
         foreach (var partition in topic.Partitions)
         {
-            var wanted = partition.IsMoving ? partition.Target : partition.Assignment;
-            if (wanted.Copies().Length == before) MoveTo(topic.GroupOf(partition.Index), partition, WitnessesOf(topic).Complete(places[partition.Index], partition));
+            var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
+            if (wanted.Copies().Length == before) ReassignTo(topic.GroupOf(partition.Index), partition, WitnessesOf(topic).Complete(places[partition.Index], partition));
         }
     }
 
@@ -120,46 +120,46 @@ internal sealed class Reassignment(MetadataImage image)
 
     private ReassignmentResult Alter(PartitionReassignment row, bool allowFactorChange)
     {
-        if (!image.TryGetTopic(row.Topic, out var topic)) return Refuse(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {row.Topic}.");
+        if (!image.TryGetTopic(row.Topic, out var topic)) return Reject(ErrorCode.UnknownTopicOrPartition, $"Unable to find a topic named {row.Topic}.");
         if ((uint)row.Partition >= (uint)topic.Partitions.Length)
         {
-            return Refuse(ErrorCode.UnknownTopicOrPartition, $"Unable to find partition {row.Topic}:{row.Partition}.");
+            return Reject(ErrorCode.UnknownTopicOrPartition, $"Unable to find partition {row.Topic}:{row.Partition}.");
         }
 
         var group = topic.GroupOf(row.Partition);
-        var partition = AsDecided(group, topic.Partitions[row.Partition]);
+        var partition = WithPendingChanges(group, topic.Partitions[row.Partition]);
         if (row.Replicas is not { } brokers)
         {
             // A reassignment that is being rolled back cannot be cancelled again.
             var before = Current(partition.Assignment.Copies());
             if (!partition.IsReassigning || partition.Target.Copies().SequenceEqual(before))
-                return Refuse(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.");
-            MoveTo(group, partition, WithWitness(before));
+                return Reject(ErrorCode.NoReassignmentInProgress, "No partition reassignment is in progress.");
+            ReassignTo(group, partition, WithWitness(before));
             return Done();
         }
 
-        if (CheckTarget(brokers, out var target) is { } wrong) return Refuse(ErrorCode.InvalidReplicaAssignment, wrong);
+        if (CheckTarget(brokers, out var target) is { } wrong) return Reject(ErrorCode.InvalidReplicaAssignment, wrong);
         var factor = partition.Assignment.CopyCount();
         if (!allowFactorChange && target.Length != factor)
         {
-            return Refuse(
+            return Reject(
                 ErrorCode.InvalidReplicationFactor,
                 $"The replication factor is changed from {factor} to {target.Length}");
         }
 
-        MoveTo(group, partition, WithWitness(target));
+        ReassignTo(group, partition, WithWitness(target));
         return Done();
 
         ImmutableArray<ReplicaIdentity> WithWitness(ImmutableArray<ReplicaIdentity> copies) => WitnessesOf(topic).Complete(copies, partition);
         ReassignmentResult Done() => new(row.Topic, row.Partition);
-        ReassignmentResult Refuse(ErrorCode error, string message) => new(row.Topic, row.Partition, error, message);
+        ReassignmentResult Reject(ErrorCode error, string message) => new(row.Topic, row.Partition, error, message);
     }
 
-    private void MoveTo(RaftGroupId group, PartitionImage partition, ImmutableArray<ReplicaIdentity> target)
+    private void ReassignTo(RaftGroupId group, PartitionImage partition, ImmutableArray<ReplicaIdentity> target)
     {
         _ended.Remove(group);
         _targets.Remove(group);
-        if (!partition.Consists(target))
+        if (!partition.HasExactVoters(target))
         {
             _targets[group] = target;
             return;
@@ -167,13 +167,13 @@ internal sealed class Reassignment(MetadataImage image)
 
         // The Raft group already has the target replicas. Only their order, which determines the preferred leader, can differ.
         var isKept = partition.Assignment.SequenceEqual(target);
-        if (isKept && !image.TopicsById[group.TopicId].Partitions[group.Partition].IsMoving) return;
+        if (isKept && !image.TopicsById[group.TopicId].Partitions[group.Partition].HasTarget) return;
         if (!isKept) _targets[group] = target;
         _ended[group] = !isKept;
     }
 
     /// <summary>Returns the partition with the request's earlier rows applied.</summary>
-    private PartitionImage AsDecided(RaftGroupId group, PartitionImage partition)
+    private PartitionImage WithPendingChanges(RaftGroupId group, PartitionImage partition)
     {
         if (_targets.TryGetValue(group, out var target)) partition = partition with { Target = target };
         if (!_ended.TryGetValue(group, out var isReached)) return partition;

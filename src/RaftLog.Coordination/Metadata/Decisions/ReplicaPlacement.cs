@@ -20,7 +20,7 @@ internal static class ReplicaPlacement
     }
 
     /// <summary>Returns an error message if <paramref name="replicationFactor"/> replicas cannot be placed; otherwise null.</summary>
-    public static string? Refuse(MetadataImage image, short replicationFactor)
+    public static string? CheckReplicationFactor(MetadataImage image, short replicationFactor)
     {
         if (image.Brokers.Count < replicationFactor)
         {
@@ -37,15 +37,15 @@ internal static class ReplicaPlacement
     public static ImmutableArray<ImmutableArray<ReplicaIdentity>> Place(
         MetadataImage image, Guid topicId, int firstPartition, int count, short replicationFactor)
     {
-        var live = LineUp(image.Brokers.Values.Where(static broker => !broker.IsFenced));
-        var line = live.Count >= replicationFactor
+        var live = InterleaveByRack(image.Brokers.Values.Where(static broker => !broker.IsFenced));
+        var ordered = live.Count >= replicationFactor
             ? live
-            : [.. live, .. LineUp(image.Brokers.Values.Where(static broker => broker.IsFenced))];
+            : [.. live, .. InterleaveByRack(image.Brokers.Values.Where(static broker => broker.IsFenced))];
         var start = StartOf(topicId);
         var partitions = ImmutableArray.CreateBuilder<ImmutableArray<ReplicaIdentity>>(count);
         for (var i = 0; i < count; i++)
         {
-            partitions.Add(PlaceOne(line, live.Count, start, firstPartition + i, replicationFactor));
+            partitions.Add(PlaceOne(ordered, live.Count, start, firstPartition + i, replicationFactor));
         }
 
         return partitions.MoveToImmutable();
@@ -98,45 +98,45 @@ internal static class ReplicaPlacement
     }
 
     /// <summary>Orders brokers by id, alternating between racks. Brokers without a rack form one additional rack.</summary>
-    private static List<BrokerImage> LineUp(IEnumerable<BrokerImage> brokers)
+    private static List<BrokerImage> InterleaveByRack(IEnumerable<BrokerImage> brokers)
     {
         var racks = brokers.GroupBy(static broker => broker.Rack ?? "", StringComparer.Ordinal)
             .OrderBy(static rack => rack.Key, StringComparer.Ordinal)
             .Select(static rack => rack.OrderBy(static broker => broker.Id.Value).ToList())
             .ToList();
-        var line = new List<BrokerImage>();
+        var ordered = new List<BrokerImage>();
         for (var turn = 0; racks.Exists(rack => turn < rack.Count); turn++)
         {
-            line.AddRange(racks.Where(rack => turn < rack.Count).Select(rack => rack[turn]));
+            ordered.AddRange(racks.Where(rack => turn < rack.Count).Select(rack => rack[turn]));
         }
 
-        return line;
+        return ordered;
     }
 
     private static ImmutableArray<ReplicaIdentity> PlaceOne(
-        List<BrokerImage> line, int liveCount, int start, int partition, short replicationFactor)
+        List<BrokerImage> ordered, int liveCount, int start, int partition, short replicationFactor)
     {
         var leader = (int)(((long)start + partition) % liveCount);
-        var chosen = new List<BrokerImage>(replicationFactor) { line[leader] };
-        var others = line.Count - 1;
+        var chosen = new List<BrokerImage>(replicationFactor) { ordered[leader] };
+        var others = ordered.Count - 1;
         var shift = others == 0 ? 0 : (int)(((long)start + partition) / liveCount % others);
         while (chosen.Count < replicationFactor)
         {
-            chosen.Add(Next(line, chosen, leader, shift));
+            chosen.Add(Next(ordered, chosen, leader, shift));
         }
 
         return [.. chosen.Select(static broker => broker.Identity)];
     }
 
     /// <summary>Picks the next unused broker after the leader, preferring live brokers, then unused racks.</summary>
-    private static BrokerImage Next(List<BrokerImage> line, List<BrokerImage> chosen, int leader, int shift)
+    private static BrokerImage Next(List<BrokerImage> ordered, List<BrokerImage> chosen, int leader, int shift)
     {
         BrokerImage? best = null;
         var bestRank = int.MaxValue;
-        var others = line.Count - 1;
+        var others = ordered.Count - 1;
         for (var step = 0; step < others; step++)
         {
-            var candidate = line[(leader + 1 + ((shift + step) % others)) % line.Count];
+            var candidate = ordered[(leader + 1 + ((shift + step) % others)) % ordered.Count];
             if (chosen.Contains(candidate)) continue;
             var usesNewRack = !chosen.Exists(broker => (broker.Rack ?? "") == (candidate.Rack ?? ""));
             var rank = (candidate.IsFenced ? 2 : 0) + (usesNewRack ? 0 : 1);

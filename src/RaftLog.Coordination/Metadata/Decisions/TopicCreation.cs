@@ -8,7 +8,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Coordination.Metadata.Decisions;
 
 /// <summary>Handles CreateTopics (key 19) and auto-creation, with Kafka's validation order and error messages.</summary>
-internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicMutationCheck? veto = null)
+internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, ReplicaLimit? limit = null, TopicMutationCheck? mutationCheck = null)
 {
     /// <summary>Kafka's limit on the partitions one request may create. It also bounds the size of a log entry.</summary>
     public const int PartitionsPerRequestMax = 10_000;
@@ -23,13 +23,13 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
 
     public Decision<ImmutableArray<CreateTopicResult>> Decide(ImmutableArray<NewTopic> topics, bool validateOnly)
     {
-        var asked = topics.Sum(PartitionsAsked);
+        var requested = topics.Sum(PartitionsRequested);
         var repeated = topics.GroupBy(static topic => topic.Name, StringComparer.Ordinal)
             .Where(static group => group.Skip(1).Any()).Select(static group => group.Key).ToHashSet(StringComparer.Ordinal);
         foreach (var topic in topics.DistinctBy(static topic => topic.Name, StringComparer.Ordinal))
         {
             var result = repeated.Contains(topic.Name) ? Failed(topic, ErrorCode.InvalidRequest, MetadataErrorMessages.DuplicateTopicName)
-                : asked > PartitionsPerRequestMax ? Failed(topic, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(asked))
+                : requested > PartitionsPerRequestMax ? Failed(topic, ErrorCode.PolicyViolation, MetadataErrorMessages.TooManyPartitions(requested))
                 : Create(topic);
             _results.Add(validateOnly ? result with { TopicId = Guid.Empty } : result);
         }
@@ -65,7 +65,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
         return new([.. _records], result);
     }
 
-    private long PartitionsAsked(NewTopic topic)
+    private long PartitionsRequested(NewTopic topic)
     {
         if (!topic.Assignments.IsEmpty) return topic.Assignments.Length;
         return topic.Partitions == -1 ? _defaults.NumPartitions : Math.Max(0, topic.Partitions);
@@ -78,7 +78,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             return Failed(topic, ErrorCode.InvalidRequest, $"Creation of internal topic {topic.Name} is prohibited.");
         }
 
-        if (TopicNames.Check(topic.Name) is { } wrongName) return Failed(topic, ErrorCode.InvalidTopicException, wrongName);
+        if (TopicNames.Check(topic.Name) is { } nameError) return Failed(topic, ErrorCode.InvalidTopicException, nameError);
         if (_image.TryGetTopic(topic.Name, out _))
         {
             return Failed(topic, ErrorCode.TopicAlreadyExists, $"Topic '{topic.Name}' already exists.");
@@ -89,10 +89,10 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
             return Failed(topic, ErrorCode.InvalidTopicException, $"Topic '{topic.Name}' collides with existing topic: {other}");
         }
 
-        if (CheckConfigs(topic) is { } wrongConfig) return Failed(topic, ErrorCode.InvalidConfig, wrongConfig);
-        if (Place(topic, out var partitions) is { } misplaced) return misplaced;
+        if (CheckConfigs(topic) is { } configError) return Failed(topic, ErrorCode.InvalidConfig, configError);
+        if (Place(topic, out var partitions) is { } placementError) return placementError;
         if (limit?.TryAdd(partitions) is { } tooMany) return Failed(topic, ErrorCode.PolicyViolation, tooMany);
-        return veto?.Invoke(topic.Name, partitions.Length) is var (error, text) ? Failed(topic, error, text) : Created(topic, partitions);
+        return mutationCheck?.Invoke(topic.Name, partitions.Length) is var (error, text) ? Failed(topic, error, text) : Created(topic, partitions);
     }
 
     private static string? CheckConfigs(NewTopic topic)
@@ -124,7 +124,7 @@ internal sealed class TopicCreation(MetadataImage image, ConfigLookup lookup, Re
 
         var count = topic.Partitions == -1 ? _defaults.NumPartitions : topic.Partitions;
         var factor = topic.ReplicationFactor == -1 ? _defaults.DefaultReplicationFactor : topic.ReplicationFactor;
-        if (ReplicaPlacement.Refuse(_image, factor) is { } reason)
+        if (ReplicaPlacement.CheckReplicationFactor(_image, factor) is { } reason)
         {
             return Failed(topic, ErrorCode.InvalidReplicationFactor, reason);
         }

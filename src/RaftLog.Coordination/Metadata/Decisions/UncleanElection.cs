@@ -16,56 +16,56 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     private readonly ILookup<RaftGroupId, ReplicaLog> _logs = survey.Logs.ToLookup(static log => log.Group);
     private readonly Dictionary<RaftGroupId, (PartitionImage Partition, PartitionSurvivor Survivor, LogIndex LastIndex)> _chosen = [];
 
-    private bool IsKnownToAll => image.FormatLevel >= ClusterFeatures.SurvivorsLevel;
+    private bool IsSupportedByAllBrokers => image.FormatLevel >= ClusterFeatures.UncleanElectionLevel;
 
     /// <param name="partitions">The partitions, or null for all. With null, partitions that have a leader are omitted from the response.</param>
     public Decision<ImmutableArray<ElectionResult>> Decide(ImmutableArray<(string Topic, int Partition)>? partitions)
     {
         var results = partitions is { } named
-            ? [.. named.Select(row => LeaderElection.Find(image, row.Topic, row.Partition, out var topic) ?? One(topic!, topic!.Partitions[row.Partition]))]
-            : image.TopicsByName.Values.SelectMany(topic => topic.Partitions.Select(partition => One(topic, partition)))
+            ? [.. named.Select(row => LeaderElection.Find(image, row.Topic, row.Partition, out var topic) ?? DecidePartition(topic!, topic!.Partitions[row.Partition]))]
+            : image.TopicsByName.Values.SelectMany(topic => topic.Partitions.Select(partition => DecidePartition(topic, partition)))
                 .Where(static result => result.Error != ErrorCode.ElectionNotNeeded).ToImmutableArray();
         return new(Records(), results);
     }
 
-    private ElectionResult One(TopicImage topic, PartitionImage partition)
+    private ElectionResult DecidePartition(TopicImage topic, PartitionImage partition)
     {
         var group = topic.GroupOf(partition.Index);
         if (_chosen.TryGetValue(group, out var chosen)) return new(topic.Name, partition.Index, Survivor: chosen.Survivor);
         var logs = _logs[group].ToList();
-        if (logs.Exists(static log => log.IsLeader) || (!IsKnownToAll && SeemsLed(partition))) return Refuse(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
-        if (Obstacle(partition, logs) is { } obstacle) return Refuse(ErrorCode.EligibleLeadersNotAvailable, obstacle);
+        if (logs.Exists(static log => log.IsLeader) || (!IsSupportedByAllBrokers && HasReportedLeader(partition))) return Reject(ErrorCode.ElectionNotNeeded, LeaderElection.NotNeeded);
+        if (FindBlocker(partition, logs) is { } blocker) return Reject(ErrorCode.EligibleLeadersNotAvailable, blocker);
         var best = BestOf(logs);
-        if (best is null) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has an intact log for the partition.");
+        if (best is null) return Reject(ErrorCode.EligibleLeadersNotAvailable, "Eligible topic partition leaders are not available: no live broker has an intact log for the partition.");
 
         // Exclude refilling voters: a 0.1.0 broker does not count them, and wrongly predicting an election would keep the partition offline
         // permanently.
-        if (ElectionForecast.Elects(logs.FindAll(static log => !log.IsRefilling), partition.State))
-            return Refuse(ErrorCode.EligibleLeadersNotAvailable, "A majority of the partition's voters is available and can elect a leader without data loss.");
+        if (ElectionForecast.CanElectLeader(logs.FindAll(static log => !log.IsRefilling), partition.State))
+            return Reject(ErrorCode.EligibleLeadersNotAvailable, "A majority of the partition's voters is available and can elect a leader without data loss.");
         var highest = Math.Max(partition.LeaderEpoch.Value, logs.Max(static log => log.Term.Value));
 
         // The 32-bit leader epoch allows about two thousand unclean elections per partition.
-        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Refuse(ErrorCode.EligibleLeadersNotAvailable, "The partition has too few leader epochs left for an unclean election.");
+        if (highest > int.MaxValue - (2 * Term.UncleanElectionStep)) return Reject(ErrorCode.EligibleLeadersNotAvailable, "The partition has too few leader epochs left for an unclean election.");
         var survivor = new PartitionSurvivor(
-            best.Replica, new Term(highest + Term.UncleanElectionStep), best.End, logs.Where(static log => !log.IsDamaged).Select(static log => log.End).Aggregate(Offset.Max));
+            best.Replica, new Term(highest + Term.UncleanElectionStep), best.End, logs.Where(static log => !log.IsCorrupt).Select(static log => log.End).Aggregate(Offset.Max));
         _chosen.Add(group, (partition, survivor, best.LastIndex));
         return new(topic.Name, partition.Index, Survivor: survivor);
 
-        ElectionResult Refuse(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
+        ElectionResult Reject(ErrorCode error, string message) => new(topic.Name, partition.Index, error, message);
     }
 
     /// <summary>Returns the reason the best log cannot be determined yet, or null.</summary>
-    private string? Obstacle(PartitionImage partition, List<ReplicaLog> logs)
+    private string? FindBlocker(PartitionImage partition, List<ReplicaLog> logs)
     {
-        if (!IsKnownToAll)
+        if (!IsSupportedByAllBrokers)
         {
-            var old = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.SurvivorsLevel).Select(static broker => broker.Id);
+            var old = image.Brokers.Values.Where(static broker => broker.FormatLevelMax < ClusterFeatures.UncleanElectionLevel).Select(static broker => broker.Id);
             return $"Brokers {string.Join(", ", old)} are registered with a release that does not support unclean election: upgrade them, or unregister any that are permanently lost.";
         }
 
-        var silent = survey.Silent.Where(node => partition.HasReplicaOn(new NodeId(node))).ToList();
-        if (silent.Count > 0)
-            return $"Brokers {string.Join(", ", silent)} are alive but have not reported their log positions: retry, or stop them if losing their records is acceptable.";
+        var unresponsive = survey.Unresponsive.Where(node => partition.HasReplicaOn(new NodeId(node))).ToList();
+        if (unresponsive.Count > 0)
+            return $"Brokers {string.Join(", ", unresponsive)} are alive but have not reported their log positions: retry, or stop them if losing their records is acceptable.";
 
         return logs.Count > 0 && WasElectedDuringSurvey(partition.State, logs) ? "A leader was just elected: retry if the partition is still offline." : null;
     }
@@ -86,7 +86,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     /// status only breaks ties, because any missing entries already show in the log position.
     /// </summary>
     private static ReplicaLog? BestOf(List<ReplicaLog> logs) => logs
-        .Where(static log => !log.IsDamaged && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero))
+        .Where(static log => !log.IsCorrupt && !log.Replica.IsWitness && !(log.IsRefilling && log.LastIndex == LogIndex.Zero))
         .OrderByDescending(static log => log.LastTerm.Value).ThenByDescending(static log => log.LastIndex.Value)
         .ThenBy(static log => log.IsRefilling).ThenBy(static log => log.IsSuspect).ThenBy(static log => log.Replica.Node.Value)
         .FirstOrDefault();
@@ -96,16 +96,16 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         if (_chosen.Count == 0) return [];
         var records = ImmutableArray.CreateBuilder<MetadataRecord>();
         records.Add(new SurvivorsRecord([.. _chosen.Select(static row => new SurvivorRow(row.Key, row.Value.Survivor))]));
-        records.Add(new PartitionStatesRecord([.. _chosen.Select(static row => new PartitionStateRow(row.Key, Alone(row.Value.Survivor, row.Value.LastIndex)))]));
+        records.Add(new PartitionStatesRecord([.. _chosen.Select(static row => new PartitionStateRow(row.Key, SoleVoterState(row.Value.Survivor, row.Value.LastIndex)))]));
 
         // The other replicas rejoin as new replicas, through an ordinary reassignment.
         var targets = ImmutableArray.CreateBuilder<PartitionTarget>();
         var ended = ImmutableArray.CreateBuilder<EndedReassignment>();
         foreach (var (group, (partition, survivor, lastIndex)) in _chosen)
         {
-            var wanted = partition.IsMoving ? partition.Target : partition.Assignment;
-            if (!(partition with { State = Alone(survivor, lastIndex) }).Consists(wanted)) targets.Add(new(group, wanted));
-            else if (partition.IsMoving) ended.Add(new(group, IsReached: true));
+            var wanted = partition.HasTarget ? partition.Target : partition.Assignment;
+            if (!(partition with { State = SoleVoterState(survivor, lastIndex) }).HasExactVoters(wanted)) targets.Add(new(group, wanted));
+            else if (partition.HasTarget) ended.Add(new(group, IsReached: true));
         }
 
         if (targets.Count > 0) records.Add(new SetTargetsRecord(targets.ToImmutable()));
@@ -113,7 +113,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
         return records.ToImmutable();
     }
 
-    private static ReportedState Alone(PartitionSurvivor survivor, LogIndex lastIndex) => new()
+    private static ReportedState SoleVoterState(PartitionSurvivor survivor, LogIndex lastIndex) => new()
     {
         Leader = survivor.Replica.Node,
         LeaderEpoch = survivor.Epoch,
@@ -127,7 +127,7 @@ internal sealed class UncleanElection(MetadataImage image, ReplicaSurvey survey)
     /// <summary>
     /// Estimates from the last report whether the partition has a leader. Used in clusters with older releases, which are not surveyed.
     /// </summary>
-    private bool SeemsLed(PartitionImage partition) =>
+    private bool HasReportedLeader(PartitionImage partition) =>
         IsLive(partition.Leader) && partition.State.Voters.Count(voter => IsLive(voter.Node)) > partition.State.Voters.Length / 2;
 
     private bool IsLive(NodeId node) => image.TryGetBroker(node, out var broker) && !broker.IsFenced;

@@ -22,7 +22,7 @@ internal sealed class WitnessPlacement
     {
         (_image, _start) = (image, ReplicaPlacement.StartOf(topicId));
         if (!image.TryGetTopic(topicId, out var topic)) return;
-        foreach (var partition in topic.Partitions) Count((partition.IsMoving ? partition.Target : partition.Assignment).FindWitness());
+        foreach (var partition in topic.Partitions) Count((partition.HasTarget ? partition.Target : partition.Assignment).FindWitness());
     }
 
     /// <summary>Adds a witness to each new partition that needs one, if a broker is available.</summary>

@@ -38,7 +38,7 @@ public readonly record struct SurvivorRow(RaftGroupId Group, PartitionSurvivor S
 
 /// <summary>
 /// Records unclean elections: each partition has permanently lost its majority and recovers from one replica (ADR 0013). Requires
-/// <see cref="Configs.ClusterFeatures.SurvivorsLevel"/>.
+/// <see cref="Configs.ClusterFeatures.UncleanElectionLevel"/>.
 /// </summary>
 /// <param name="Rows">Existing partitions, without duplicates.</param>
 public sealed record SurvivorsRecord(ImmutableArray<SurvivorRow> Rows) : MetadataRecord

@@ -22,14 +22,14 @@ internal sealed record BrokerReportRequest(
 /// <summary>Filters and paging for consumer groups.</summary>
 internal sealed record GroupListQuery(string? Search, string? State, string? Topic, Paging Paging)
 {
-    internal Paging.SortPosition PlaceOf(GroupSummary group) => new(Paging.Key switch { "lag" => group.Lag ?? -1, "members" => group.Members ?? -1, _ => 0 }, group.Id);
+    internal Paging.SortPosition SortPositionOf(GroupSummary group) => new(Paging.Key switch { "lag" => group.Lag ?? -1, "members" => group.Members ?? -1, _ => 0 }, group.Id);
 }
 
 /// <summary>Filters and paging for events.</summary>
 internal sealed record EventListQuery(string? Search, BrokerEventKind? Kind, Severity Level, Paging Paging)
 {
     /// <summary>Returns the sort key. The sequence number at the end of the id keeps a broker's events newest first within one millisecond.</summary>
-    internal static Paging.SortPosition PlaceOf(ClusterEvent each)
+    internal static Paging.SortPosition SortPositionOf(ClusterEvent each)
     {
         var dash = each.Id.LastIndexOf('-');
         return new(each.Time, $"{each.Id[..dash]}-{long.MaxValue - long.Parse(each.Id.AsSpan(dash + 1), provider: null)}");

@@ -24,56 +24,56 @@ internal sealed class ClientCalls
     /// <summary>
     /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay below the request timeout.
     /// </summary>
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
 
     private readonly HandlerServices _services;
     private readonly ApiTable _apis;
-    private readonly AdminPeerCall _question;
+    private readonly AdminPeerCall _peerCall;
 
     internal ClientCalls(HandlerServices services, ApiTable apis, IPeerCalls peers, PeerCallDispatcher calls)
     {
         (_services, _apis) = (services, apis);
-        _question = new AdminPeerCall(PeerCallKind.HandleAsClient, AnswerAsync, services.Cluster.SelfId, peers, services.Time);
-        _question.Register(calls);
+        _peerCall = new AdminPeerCall(PeerCallKind.HandleAsClient, HandleAsync, services.Cluster.SelfId, peers, services.Time);
+        _peerCall.Register(calls);
     }
 
     /// <summary>Sends a read-only request.</summary>
     /// <exception cref="ApiException">The broker does not respond.</exception>
-    internal Task<TResponse> AskAsync<TResponse>(ApiRequest asker, NodeId broker, IWireMessage request, short version)
-        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(asker.Caller, broker, request, version, ReadTimeout, asker.Aborted);
+    internal Task<TResponse> QueryAsync<TResponse>(ApiRequest apiRequest, NodeId broker, IWireMessage request, short version)
+        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(apiRequest.Caller, broker, request, version, ReadTimeout, apiRequest.Aborted);
 
     /// <summary>Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.</summary>
     /// <param name="caller">The caller that requested the change.</param>
     /// <param name="broker">The broker that handles the request.</param>
     /// <param name="request">The request.</param>
     /// <param name="version">The API version.</param>
-    /// <param name="told">The resource and the change, for the audit log.</param>
+    /// <param name="audit">The resource and the change, for the audit log.</param>
     /// <param name="outcomeOf">Extracts the error code from the response.</param>
     /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
     internal async Task<TResponse> ChangeAsync<TResponse>(
-        Caller caller, NodeId broker, IWireMessage request, short version, (string Resource, string Change) told, Func<TResponse, ErrorCode> outcomeOf)
+        Caller caller, NodeId broker, IWireMessage request, short version, (string Resource, string Change) audit, Func<TResponse, ErrorCode> outcomeOf)
         where TResponse : class, IKafkaMessage<TResponse>
     {
         try
         {
             var response = await CallAsync<TResponse>(caller, broker, request, version, ChangeTimeout, CancellationToken.None);
-            caller.Audit(TResponse.Api, told.Resource, told.Change, outcomeOf(response));
+            caller.Audit(TResponse.Api, audit.Resource, audit.Change, outcomeOf(response));
             return response;
         }
         catch (ApiException e)
         {
-            caller.Audit(TResponse.Api, told.Resource, told.Change, e.Code);
+            caller.Audit(TResponse.Api, audit.Resource, audit.Change, e.Code);
             throw new ApiException(e.Status, e.Code, $"The change may or may not have been made. {e.Message}");
         }
     }
 
     private async Task<TResponse> CallAsync<TResponse>(
-        Caller caller, NodeId broker, IWireMessage request, short version, TimeSpan patience, CancellationToken cancellationToken)
+        Caller caller, NodeId broker, IWireMessage request, short version, TimeSpan timeout, CancellationToken cancellationToken)
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var header = new RequestHeader { RequestApiKey = TResponse.Api, RequestApiVersion = version, ClientId = Caller.ClientId };
-        var answer = await _question.AskAsync(broker, Encode(caller, header, request), patience, cancellationToken);
-        return (TResponse)ForwardedRequest.ReadAnswer(answer, TResponse.Api, version).Response;
+        var responseBytes = await _peerCall.SendAsync(broker, Encode(caller, header, request), timeout, cancellationToken);
+        return (TResponse)ForwardedRequest.ReadResponse(responseBytes, TResponse.Api, version).Response;
     }
 
     private static ReadOnlyMemory<byte> Encode(Caller caller, RequestHeader header, IWireMessage request)
@@ -88,39 +88,39 @@ internal sealed class ClientCalls
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> call)
+    private async Task<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call)
     {
         var (client, header, request) = ForwardedRequest.Read(call);
         if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
-        var slot = new Slot();
+        var slot = new SingleResponseQueue();
         var context = new RequestContext(slot, client, header, _services.Time);
-        if (_services.Quotas.AreSet) _services.Quotas.Received(context, call.Length);
+        if (_services.Quotas.AreSet) _services.Quotas.RecordReceived(context, call.Length);
         api.Handler.Handle(context, request);
-        await slot.Answered;
-        ReadOnlyMemory<byte> answer;
+        await slot.Completion;
+        ReadOnlyMemory<byte> responseBytes;
         try
         {
-            answer = ForwardedRequest.WriteAnswer(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response."));
+            responseBytes = ForwardedRequest.WriteResponse(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response."));
         }
         finally
         {
             context.Release(); // a fetch response holds log buffers
         }
 
-        if (slot.Pause > TimeSpan.Zero) await Task.Delay(slot.Pause, _services.Time);
-        return answer;
+        if (slot.ThrottleTime > TimeSpan.Zero) await Task.Delay(slot.ThrottleTime, _services.Time);
+        return responseBytes;
     }
 
     /// <summary>A response queue for a single request, used in place of a connection.</summary>
-    private sealed class Slot : IResponseQueue
+    private sealed class SingleResponseQueue : IResponseQueue
     {
-        private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        internal Task Answered => _answered.Task;
+        internal Task Completion => _completion.Task;
 
-        internal TimeSpan Pause { get; private set; }
+        internal TimeSpan ThrottleTime { get; private set; }
 
-        public void Completed(RequestContext request) => _answered.TrySetResult();
+        public void Completed(RequestContext request) => _completion.TrySetResult();
 
         public void Retain(long bytes)
         {
@@ -129,9 +129,9 @@ internal sealed class ClientCalls
 
         public TimeSpan Mute(TimeSpan duration)
         {
-            var before = Pause;
-            Pause = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, before.Ticks, PauseMax.Ticks));
-            return Pause - before;
+            var before = ThrottleTime;
+            ThrottleTime = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, before.Ticks, ThrottleMax.Ticks));
+            return ThrottleTime - before;
         }
     }
 }

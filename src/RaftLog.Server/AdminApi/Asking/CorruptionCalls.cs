@@ -19,20 +19,20 @@ internal sealed class CorruptionCalls
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
     private readonly HandlerServices _services;
-    private readonly AdminPeerCall _question;
+    private readonly AdminPeerCall _peerCall;
 
     internal CorruptionCalls(HandlerServices services, IPeerCalls peers, PeerCallDispatcher calls)
     {
         _services = services;
-        _question = new AdminPeerCall(PeerCallKind.CorruptRanges, RespondAsync, services.Cluster.SelfId, peers, services.Time);
-        _question.Register(calls);
+        _peerCall = new AdminPeerCall(PeerCallKind.CorruptRanges, RespondAsync, services.Cluster.SelfId, peers, services.Time);
+        _peerCall.Register(calls);
     }
 
     /// <exception cref="ApiException">The leader does not respond. It may have discarded the ranges.</exception>
     internal async Task<CorruptionResponse> CallAsync(NodeId leader, CorruptionRequest request, CancellationToken cancellationToken)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.CorruptionRequest);
-        var response = await _question.AskAsync(leader, bytes, request.Discard is { DryRun: false } ? DiscardTimeout : ListTimeout, cancellationToken);
+        var response = await _peerCall.SendAsync(leader, bytes, request.Discard is { DryRun: false } ? DiscardTimeout : ListTimeout, cancellationToken);
         return JsonSerializer.Deserialize(response.Span, ApiJson.Default.CorruptionResponse) ?? throw new InvalidDataException("The response is null.");
     }
 

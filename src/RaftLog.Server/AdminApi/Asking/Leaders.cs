@@ -30,7 +30,7 @@ internal static class Leaders
     {
         Dictionary<int, long> offsets = [];
         List<(Gap, ApiException)> failures = [];
-        var calls = partitions.GroupBy(partition => Of(request, topic.GroupOf(partition))).Select(led => (Leader: led.Key, Rows: AskAsync(led.Key, [.. led]))).ToList();
+        var calls = partitions.GroupBy(partition => Of(request, topic.GroupOf(partition))).Select(led => (Leader: led.Key, Rows: QueryLeaderAsync(led.Key, [.. led]))).ToList();
         foreach (var (leader, rows) in calls)
         {
             try
@@ -51,17 +51,17 @@ internal static class Leaders
 
         void Fail(NodeId leader, ApiException problem) => failures.Add((new Gap(leader.IsNone ? null : leader.Value, problem.Message), problem));
 
-        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> AskAsync(NodeId leader, List<int> led)
+        async Task<IEnumerable<ListOffsetsResponse.ListOffsetsPartitionResponse>> QueryLeaderAsync(NodeId leader, List<int> led)
         {
-            if (leader.IsNone) throw NoLeader(Hosting.ReplicaHealthSnapshot.Some(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
-            var question = new ListOffsetsRequest
+            if (leader.IsNone) throw NoLeader(Hosting.ReplicaHealthSnapshot.FormatNames(led.ConvertAll(partition => $"{topic.Name}/{partition}")));
+            var query = new ListOffsetsRequest
             {
                 ReplicaId = -1,
                 IsolationLevel = (sbyte)(onlyStable ? 1 : 0),
                 Topics = [new() { Name = topic.Name, Partitions = [.. led.Select(partition => new ListOffsetsRequest.ListOffsetsPartition { PartitionIndex = partition, Timestamp = timestamp })] }],
             };
-            var answer = await request.Services.Calls.AskAsync<ListOffsetsResponse>(request, leader, question, version: 7);
-            return answer.Topics.SelectMany(static each => each.Partitions);
+            var response = await request.Services.Calls.QueryAsync<ListOffsetsResponse>(request, leader, query, version: 7);
+            return response.Topics.SelectMany(static each => each.Partitions);
         }
     }
 

@@ -12,18 +12,18 @@ namespace RaftLog.Server.AdminApi.Asking;
 /// </summary>
 internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory history, Caller caller)
 {
-    private readonly bool _readsLog = caller.MayReadLog();
+    private readonly bool _readsLog = caller.CanReadLog();
 
     /// <returns>The candidate events for the page, and the number that match the filters.</returns>
-    internal Page<ClusterEvent> List(EventListQuery question)
+    internal Page<ClusterEvent> List(EventListQuery query)
     {
         var events = history.List()
-            .Where(brokerEvent => (question.Kind is null ? !brokerEvent.IsAside : brokerEvent.Kind == question.Kind) && SeverityOf(brokerEvent.Level) >= question.Level)
-            .Select(Tell)
+            .Where(brokerEvent => (query.Kind is null ? !brokerEvent.IsRoutine : brokerEvent.Kind == query.Kind) && SeverityOf(brokerEvent.Level) >= query.Level)
+            .Select(ToClusterEvent)
             .OfType<ClusterEvent>()
-            .Where(each => Paging.Finds(question.Search, each.Message))
+            .Where(each => Paging.MatchesSearch(query.Search, each.Message))
             .ToList();
-        return new Page<ClusterEvent>(question.Paging.Cut(events, EventListQuery.PlaceOf), events.Count, null, []);
+        return new Page<ClusterEvent>(query.Paging.SelectPageItems(events, EventListQuery.SortPositionOf), events.Count, null, []);
     }
 
     private static Severity SeverityOf(LogLevel level) => level switch
@@ -34,16 +34,16 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
     };
 
     /// <returns>Null if the caller may not see the event, or it is an election in a deleted topic.</returns>
-    private ClusterEvent? Tell(BrokerEvent brokerEvent)
+    private ClusterEvent? ToClusterEvent(BrokerEvent brokerEvent)
     {
         var self = cluster.SelfId.Value;
-        var told = new ClusterEvent(
+        var clusterEvent = new ClusterEvent(
             $"{self}-{history.StartedAtMs}-{brokerEvent.Number}", brokerEvent.TimeMs, self, SeverityOf(brokerEvent.Level), brokerEvent.Kind, brokerEvent.Text, brokerEvent.Topic,
             Partition: null, brokerEvent.ConsumerGroup);
-        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == Hosting.Log.FenceChangedId ? told : null;
-        if (group == RaftGroupId.ClusterMetadata) return told with { Message = $"Broker {self} is the controller in term {term.Value}." };
-        return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.Sees(topic.Name)
-            ? told with { Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.", Topic = topic.Name, Partition = group.Partition }
+        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == Hosting.Log.FenceChangedId ? clusterEvent : null;
+        if (group == RaftGroupId.ClusterMetadata) return clusterEvent with { Message = $"Broker {self} is the controller in term {term.Value}." };
+        return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.CanDescribeTopic(topic.Name)
+            ? clusterEvent with { Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.", Topic = topic.Name, Partition = group.Partition }
             : null;
     }
 }

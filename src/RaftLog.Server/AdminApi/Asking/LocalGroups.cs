@@ -13,31 +13,31 @@ namespace RaftLog.Server.AdminApi.Asking;
 /// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals every group's name and state.
 /// Members require Describe on the group, and offsets also on the topic.
 /// </summary>
-internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher ends, Caller caller)
+internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher highWatermarks, Caller caller)
 {
     /// <summary>
     /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does not fail the whole report.
     /// </summary>
-    private static readonly TimeSpan EndsTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HighWatermarkTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly GroupMetricsSource _source = new(services.Groups, ends);
+    private readonly GroupMetricsSource _source = new(services.Groups, highWatermarks);
     private readonly Dictionary<string, bool> _seenTopics = [];
 
-    internal async Task<PartialGroupPage> ListAsync(GroupListQuery question)
+    internal async Task<PartialGroupPage> ListAsync(GroupListQuery query)
     {
-        var coordinated = services.Groups.Led.Count(static shard => shard.State == ShardState.Active);
-        var isByLag = question.Paging.Key == "lag";
-        var takesAllOffsets = isByLag || question.Topic is not null;
-        var groups = await _source.GroupsAsync(id => Paging.Finds(question.Search, id), takesAllOffsets, CancellationToken.None);
-        if (question.State is { } state) groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
-        if (question.Topic is { } topic) groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
+        var coordinated = services.Groups.LeaderShards.Count(static shard => shard.State == ShardState.Active);
+        var isByLag = query.Paging.Key == "lag";
+        var takesAllOffsets = isByLag || query.Topic is not null;
+        var groups = await _source.GroupsAsync(id => Paging.MatchesSearch(query.Search, id), takesAllOffsets, CancellationToken.None);
+        if (query.State is { } state) groups.RemoveAll(group => !group.StateName.Equals(state, StringComparison.OrdinalIgnoreCase));
+        if (query.Topic is { } topic) groups.RemoveAll(group => !OffsetsOf(group).Any(offset => offset.Topic == topic));
         var total = groups.Count;
-        if (!isByLag) groups = question.Paging.Cut(groups, group => question.PlaceOf(Outline(group, lag: null)));
+        if (!isByLag) groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, lag: null)));
         if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
 
-        using var timeout = new CancellationTokenSource(EndsTimeout, services.Time);
-        var known = await ends.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), timeout.Token);
-        var page = question.Paging.Cut(groups.Select(group => (Group: group, Summary: Outline(group, LagOf(group, known)))), each => question.PlaceOf(each.Summary));
+        using var timeout = new CancellationTokenSource(HighWatermarkTimeout, services.Time);
+        var known = await highWatermarks.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), timeout.Token);
+        var page = query.Paging.SelectPageItems(groups.Select(group => (Group: group, Summary: Summarize(group, LagOf(group, known)))), each => query.SortPositionOf(each.Summary));
         return new PartialGroupPage(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
     }
 
@@ -55,8 +55,8 @@ internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher
     }
 
     /// <summary>Builds a summary without topics, which sorting does not need.</summary>
-    private GroupSummary Outline(GroupSample group, long? lag) => new(
-        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, Sees(group) ? group.Members : null, Topics: [], lag);
+    private GroupSummary Summarize(GroupSample group, long? lag) => new(
+        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, CanDescribe(group) ? group.Members : null, Topics: [], lag);
 
     private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
         NullableMath.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null));
@@ -64,9 +64,9 @@ internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher
     private List<string> TopicsOf(GroupSample group) => [.. OffsetsOf(group).Select(static offset => offset.Topic).Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>Returns the offsets that the caller is authorized to see.</summary>
-    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) => Sees(group) ? group.Offsets.Where(offset => offset.Position >= 0 && Sees(offset.Topic)) : [];
+    private IEnumerable<OffsetSample> OffsetsOf(GroupSample group) => CanDescribe(group) ? group.Offsets.Where(offset => offset.Position >= 0 && CanDescribe(offset.Topic)) : [];
 
-    private bool Sees(GroupSample group) => caller.May(AclOperation.Describe, AclResource.Group, group.GroupId);
+    private bool CanDescribe(GroupSample group) => caller.IsAuthorized(AclOperation.Describe, AclResource.Group, group.GroupId);
 
-    private bool Sees(string topic) => _seenTopics.TryGetValue(topic, out var isSeen) ? isSeen : _seenTopics[topic] = caller.Sees(topic);
+    private bool CanDescribe(string topic) => _seenTopics.TryGetValue(topic, out var isSeen) ? isSeen : _seenTopics[topic] = caller.CanDescribeTopic(topic);
 }

@@ -12,27 +12,27 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.AdminApi.Asking;
 
 /// <summary>Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.</summary>
-internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, HighWatermarkFetcher ends, BrokerMetrics metrics)
+internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
 {
     private const int LargestCount = 10;
 
     private int Self => services.Cluster.SelfId.Value;
 
-    internal async Task<BrokerReport> ReportAsync(BrokerReportRequest question)
+    internal async Task<BrokerReport> ReportAsync(BrokerReportRequest query)
     {
-        var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(question.Address), 0)) { Principal = question.Principal };
+        var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(query.Address), 0)) { Principal = query.Principal };
         var caller = new Caller(client, services);
-        var watch = question.Watch is { } wanted ? await new LocalBrokerSampler(node, member, services, metrics).WatchAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
+        var watch = query.Watch is { } wanted ? await new LocalBrokerSampler(node, member, services, metrics).SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
         return new BrokerReport(
             Self,
-            question.Vitals ? Vitals() : null,
-            question.Topics is { } topics ? Replicas([.. topics]) : null,
-            question.Groups is { } groups ? await new LocalGroups(services, ends, caller).ListAsync(groups) : null,
-            question.Events is { } events ? new LocalEvents(services.Cluster, metrics.History, caller).List(events) : null,
+            query.Vitals ? BuildStatus() : null,
+            query.Topics is { } topics ? Replicas([.. topics]) : null,
+            query.Groups is { } groups ? await new LocalGroups(services, highWatermarks, caller).ListAsync(groups) : null,
+            query.Events is { } events ? new LocalEvents(services.Cluster, metrics.History, caller).List(events) : null,
             watch);
     }
 
-    private BrokerStatusReport Vitals()
+    private BrokerStatusReport BuildStatus()
     {
         var (recordsIn, bytesIn, bytesOut) = metrics.Topics.Sample().All;
         var produce = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce);
@@ -49,7 +49,7 @@ internal sealed class LocalReporter(BrokerNode node, ClusterMember member, Handl
             new ElectionCounts(Self, won, lost, leaderChanges),
             [.. BrokerHealth.Checks(node, member, replicaHealth).Select(static check => new BrokerCheck(check.Name, check.IsPassed, check.Detail))],
             [.. node.Host.FollowerLags.Select(static lag => new FollowerLag(lag.Follower.Value, lag.Entries))],
-            replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.Some(names) : null,
+            replicaHealth.UnderMinInSync() is [_, ..] names ? ReplicaHealthSnapshot.FormatNames(names) : null,
             metadata.Term.Value,
             metadata.LastIndex.Value);
     }
@@ -58,7 +58,7 @@ internal sealed class LocalReporter(BrokerNode node, ClusterMember member, Handl
     {
         List<ReplicaSize> sizes = [.. node.Host.Partitions.Select(static each => new ReplicaSize(each.Name.Topic, each.Name.Partition, each.SizeInBytes))];
         var space = node.Options.Node.IsInMemory ? null : node.Host.Space;
-        var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RefuseBelow(space?.Total ?? long.MaxValue);
+        var reserve = new DiskSpaceMonitor(node.Options.Storage.MinFreeDisk).RejectBelow(space?.Total ?? long.MaxValue);
         return new DiskUse(
             Self, node.Partitions.Path, space?.Total, space?.Free, reserve, sizes.Sum(static size => size.Bytes), replicaHealth.IsDiskFull(),
             [.. sizes.OrderByDescending(static size => size.Bytes).ThenBy(static size => size.Topic, StringComparer.Ordinal).ThenBy(static size => size.Partition).Take(LargestCount)]);

@@ -14,19 +14,19 @@ internal sealed record ReplicaStats(
     {
         var status = partition.Status;
         return new ReplicaStats(
-            partition.Id.TopicId, partition.Id.Partition, TroubleOf(partition, status.Health), status.LeaderEpoch.Value, status.LogStartOffset.Value,
+            partition.Id.TopicId, partition.Id.Partition, FaultOf(partition, status.Health), status.LeaderEpoch.Value, status.LogStartOffset.Value,
             status.HighWatermark.Value, status.LastStableOffset.Value, status.LogEndOffset.Value, partition.SizeInBytes);
     }
 
     internal static ReplicaStats OfUnopened(RaftGroupId group) => new(group.TopicId, group.Partition, ReplicaCondition.Failed, 0, 0, 0, 0, 0, 0);
 
-    private static ReplicaCondition? TroubleOf(Partition partition, PartitionHealth state) => state switch
+    private static ReplicaCondition? FaultOf(Partition partition, ReplicaHealth state) => state switch
     {
-        PartitionHealth.DiskFull => ReplicaCondition.DiskFull,
-        PartitionHealth.Failed => ReplicaCondition.Failed,
-        PartitionHealth.Damaged => ReplicaCondition.Damaged,
-        PartitionHealth.Closed => ReplicaCondition.Offline,
+        ReplicaHealth.DiskFull => ReplicaCondition.DiskFull,
+        ReplicaHealth.Failed => ReplicaCondition.Failed,
+        ReplicaHealth.Damaged => ReplicaCondition.Damaged,
+        ReplicaHealth.Closed => ReplicaCondition.Offline,
         _ when partition.IsRefilling => ReplicaCondition.Refilling,
-        _ => partition.Damage is null ? null : ReplicaCondition.Damaged,
+        _ => partition.Corruption is null ? null : ReplicaCondition.Damaged,
     };
 }

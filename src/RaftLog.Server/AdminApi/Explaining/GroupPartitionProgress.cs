@@ -16,23 +16,23 @@ internal sealed record GroupPartitionProgress(GroupPosition Before, GroupPositio
 
     internal long Lag => After.Lag ?? 0;
 
-    internal double Read => RateOf(Before.CommittedOffset, After.CommittedOffset) ?? 0;
+    internal double ConsumeRate => RateOf(Before.CommittedOffset, After.CommittedOffset) ?? 0;
 
-    internal double Written => RateOf(Before.EndOffset, After.EndOffset) ?? 0;
+    internal double ProduceRate => RateOf(Before.EndOffset, After.EndOffset) ?? 0;
 
     internal ClientName? Client => Member is null ? null : ClientName.OfMember(Member.ClientId, Member.Host);
 
     /// <summary>The offset of the group's next record.</summary>
-    internal long Next => Partition?.Led?.Unread?.Offset ?? After.CommittedOffset?.Value ?? 0;
+    internal long NextOffset => Partition?.LeaderState?.Unread?.Offset ?? After.CommittedOffset?.Value ?? 0;
 
     /// <summary>The age of the group's next record.</summary>
-    internal TimeSpan? Age => Partition?.Led?.Unread?.Age;
+    internal TimeSpan? Age => Partition?.LeaderState?.Unread?.Age;
 
     /// <summary>The assigned member's fetches from this partition.</summary>
     internal ReaderTally? Fetches => Readers.FirstOrDefault(reader => reader.Client == Client);
 
     /// <summary>The clients that fetched from this partition, excluding the admin API.</summary>
-    internal IEnumerable<ReaderTally> Readers => (Partition?.Led?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
+    internal IEnumerable<ReaderTally> Readers => (Partition?.LeaderState?.Readers ?? []).Where(static reader => reader.Client.Id != Caller.ClientId);
 
     internal PositionTrend Trend => new(
         After.Topic, After.Partition, After.CommittedOffset, After.Lag, RateOf(Before.CommittedOffset, After.CommittedOffset), RateOf(Before.EndOffset, After.EndOffset),
@@ -47,17 +47,17 @@ internal sealed record GroupPartitionProgress(GroupPosition Before, GroupPositio
         get
         {
             if (Partition is { Leader: null }) return Progress.Leaderless;
-            if (Partition?.Leading is not { Led: { } led, Figures: var figures } || Before.EndOffset?.Value is not { } end) return Progress.Unknown;
-            if (After.CommittedOffset?.Value is not { } committed) return end > figures.Start ? Progress.NeverCommitted : Progress.KeepsUp;
-            if (committed < figures.Start) return Progress.Overtaken;
+            if (Partition?.LeaderReplica is not { Led: { } led, Figures: var figures } || Before.EndOffset?.Value is not { } end) return Progress.Unknown;
+            if (After.CommittedOffset?.Value is not { } committed) return end > figures.Start ? Progress.NeverCommitted : Progress.CaughtUp;
+            if (committed < figures.Start) return Progress.OffsetOutOfRange;
             var hasMoved = committed != Before.CommittedOffset?.Value;
 
             // A group past the last stable offset uses read_uncommitted. The last offset may be a transaction marker, which consumers never receive.
-            if (committed > figures.Stable) return committed + 1 >= end ? Progress.KeepsUp : hasMoved ? Progress.Moves : Progress.Stands;
-            var hasNothing = hasMoved ? committed + 1 >= Math.Min(end, figures.Stable) : committed >= figures.Stable || led.Unread is { Offset: null } || Next >= end;
-            if (hasNothing) return led.Transaction is not null && committed < figures.HighWatermark ? Progress.Blocked : Progress.KeepsUp;
-            if (hasMoved) return Progress.Moves;
-            return led.Unread is { IsUnreadable: true } ? Progress.Unreadable : Progress.Stands;
+            if (committed > figures.Stable) return committed + 1 >= end ? Progress.CaughtUp : hasMoved ? Progress.Lagging : Progress.Stalled;
+            var hasNothing = hasMoved ? committed + 1 >= Math.Min(end, figures.Stable) : committed >= figures.Stable || led.Unread is { Offset: null } || NextOffset >= end;
+            if (hasNothing) return led.Transaction is not null && committed < figures.HighWatermark ? Progress.Blocked : Progress.CaughtUp;
+            if (hasMoved) return Progress.Lagging;
+            return led.Unread is { IsUnreadable: true } ? Progress.Unreadable : Progress.Stalled;
         }
     }
 
@@ -68,20 +68,20 @@ internal sealed record GroupPartitionProgress(GroupPosition Before, GroupPositio
 internal enum Progress
 {
     Unknown,
-    KeepsUp,
+    CaughtUp,
 
     /// <summary>The group lags but is committing.</summary>
-    Moves,
+    Lagging,
 
     /// <summary>The group lags and is not committing.</summary>
-    Stands,
+    Stalled,
     NeverCommitted,
 
     /// <summary>The group is blocked by an open transaction.</summary>
     Blocked,
 
     /// <summary>The committed offset is below the log start offset.</summary>
-    Overtaken,
+    OffsetOutOfRange,
 
     /// <summary>The group's next record cannot be read from disk.</summary>
     Unreadable,

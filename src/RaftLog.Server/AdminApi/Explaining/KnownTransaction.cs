@@ -25,10 +25,10 @@ internal sealed record KnownTransaction(string Id, long ProducerId, string State
         var calls = request.Services.Calls;
         try
         {
-            var listed = await calls.AskAsync<ListTransactionsResponse>(request, broker, new ListTransactionsRequest { ProducerIdFilters = producers }, version: 0);
+            var listed = await calls.QueryAsync<ListTransactionsResponse>(request, broker, new ListTransactionsRequest { ProducerIdFilters = producers }, version: 0);
             if (listed.TransactionStates.Count == 0) return [];
-            var question = new DescribeTransactionsRequest { TransactionalIds = listed.TransactionStates.ConvertAll(static row => row.TransactionalId) };
-            var described = await calls.AskAsync<DescribeTransactionsResponse>(request, broker, question, version: 0);
+            var query = new DescribeTransactionsRequest { TransactionalIds = listed.TransactionStates.ConvertAll(static row => row.TransactionalId) };
+            var described = await calls.QueryAsync<DescribeTransactionsResponse>(request, broker, query, version: 0);
             var nowMs = request.Services.Handlers.NowMs;
             return described.TransactionStates.FindAll(static row => row.ErrorCode == ErrorCode.None).ConvertAll(row => new KnownTransaction(
                 row.TransactionalId, row.ProducerId, row.TransactionState, TimeSpan.FromMilliseconds(Math.Max(0, nowMs - row.TransactionStartTimeMs)),

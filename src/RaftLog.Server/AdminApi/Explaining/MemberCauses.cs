@@ -15,33 +15,33 @@ internal static class MemberCauses
     private const int RetriesMin = 3;
 
     /// <summary>Healthy consumers commit more often than this.</summary>
-    private static readonly TimeSpan CommitsApartMax = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan CommitIntervalMax = TimeSpan.FromSeconds(90);
 
     internal static List<Cause> Of(GroupAnalysis group)
     {
         List<Cause> causes = [];
-        List<List<GroupPartitionProgress>> slow = [], quick = [];
-        var paused = QuotaCause.Find(group.Snapshot, QuotaKeys.ConsumerByteRate).ToList();
+        List<List<GroupPartitionProgress>> slow = [], caughtUp = [];
+        var throttled = QuotaCause.Find(group.Snapshot, QuotaKeys.ConsumerByteRate).ToList();
 
         // Consumers with manually assigned partitions are not group members, and are treated as a single member.
         foreach (var own in group.Positions.GroupBy(static each => each.Member?.Id).Select(static same => same.ToList()).OrderByDescending(static own => own.Sum(static each => each.Lag)))
         {
-            var behind = own.FindAll(static each => each.Progress is Progress.Moves or Progress.Stands or Progress.NeverCommitted);
+            var behind = own.FindAll(static each => each.Progress is Progress.Lagging or Progress.Stalled or Progress.NeverCommitted);
             var poisoned = behind.Select(each => Retried(group, each)).OfType<Cause>().ToList();
-            if (behind.Count == 0) quick.Add(own);
-            else if (paused.Find(each => each.Pause.Client == own[0].Client) is { } quota) causes.Add(quota.Tell(group.Snapshot, isClientKnown: true));
+            if (behind.Count == 0) caughtUp.Add(own);
+            else if (throttled.Find(each => each.Throttle.Client == own[0].Client) is { } quota) causes.Add(quota.ToCause(group.Snapshot, isClientKnown: true));
             else if (poisoned.Count > 0) causes.AddRange(poisoned);
-            else if (behind.Exists(static each => each.Progress == Progress.Moves)) slow.Add(own);
-            else if (own[0].Member is not null && !group.IsUnsettled) causes.Add(Standing(group, own, behind));
+            else if (behind.Exists(static each => each.Progress == Progress.Lagging)) slow.Add(own);
+            else if (own[0].Member is not null && !group.IsRebalancing) causes.Add(NotCommitting(group, own, behind));
         }
 
-        quick.RemoveAll(static own => own[0].Member is null || !own.Exists(static each => each.Progress == Progress.KeepsUp));
-        if (quick.Count > 0) causes.AddRange(slow.Select(own => Lagging(group, own, quick)));
+        caughtUp.RemoveAll(static own => own[0].Member is null || !own.Exists(static each => each.Progress == Progress.CaughtUp));
+        if (caughtUp.Count > 0) causes.AddRange(slow.Select(own => Lagging(group, own, caughtUp)));
         else if (slow.Count > 0) causes.Add(AllSlow(group, [.. slow.SelectMany(static own => own)]));
-        return [.. causes.GroupBy(static cause => cause.Code).SelectMany(static same => same.Take(NamedMax))];
+        return [.. causes.GroupBy(static cause => cause.Code).SelectMany(static same => same.Take(ListedMax))];
     }
 
-    private static string Who(GroupPartitionProgress position) => position.Client is { } client ? $"member {client}" : "a consumer with manually assigned partitions";
+    private static string ConsumerName(GroupPartitionProgress position) => position.Client is { } client ? $"member {client}" : "a consumer with manually assigned partitions";
 
     private static string Names(IEnumerable<GroupPartitionProgress> positions) => List(positions.Select(static each => each.Name));
 
@@ -52,99 +52,99 @@ internal static class MemberCauses
     private static Cause? Retried(GroupAnalysis group, GroupPartitionProgress position)
     {
         var reader = position.Readers
-            .Where(each => position.Client is null || group.IsUnsettled || each.Client == position.Client)
-            .Where(each => each.Times >= RetriesMin && each.RepeatedOffset >= position.After.CommittedOffset?.Value && each.RepeatedOffset <= position.Next)
+            .Where(each => position.Client is null || group.IsRebalancing || each.Client == position.Client)
+            .Where(each => each.Times >= RetriesMin && each.RepeatedOffset >= position.After.CommittedOffset?.Value && each.RepeatedOffset <= position.NextOffset)
             .MaxBy(static each => each.Times);
-        if (position.Progress != Progress.Stands || reader is null) return null;
-        var who = reader.Client == position.Client ? Capital(Who(position)) : "A consumer";
+        if (position.Progress != Progress.Stalled || reader is null) return null;
+        var consumer = reader.Client == position.Client ? Capitalize(ConsumerName(position)) : "A consumer";
         return Poison(
-            group, position, $"The group keeps retrying a record of {position.Name}, at or shortly after offset {position.Next}.",
-            [$"{who} fetched that offset {reader.Times} times in {Duration(group.Snapshot.Duration)}, and nothing was committed.", .. group.IsUnsettled ? GroupCauses.Lately(group) : []]);
+            group, position, $"The group keeps retrying a record of {position.Name}, at or shortly after offset {position.NextOffset}.",
+            [$"{consumer} fetched that offset {reader.Times} times in {Duration(group.Snapshot.Duration)}, and nothing was committed.", .. group.IsRebalancing ? GroupCauses.RecentMemberChanges(group) : []]);
     }
 
     private static Cause Poison(GroupAnalysis group, GroupPartitionProgress position, string message, IEnumerable<string> evidence) => new(
-        Severity.Error, "poisonRecord", message, [.. evidence, Waiting(position)],
+        Severity.Error, "poisonRecord", message, [.. evidence, DescribeLag(position)],
         "Inspect the record and the consumer's log. If this record causes the failure and can be skipped, stop the consumers and run: "
-        + $"raftlog group seek {Word(group.Group.Id)} -t {Word(position.After.Topic)} -p {position.After.Partition} --to @{position.Next + 1}",
-        Show(position));
+        + $"raftlog group seek {ShellArgument(group.Group.Id)} -t {ShellArgument(position.After.Topic)} -p {position.After.Partition} --to @{position.NextOffset + 1}",
+        ConsumeCommand(position));
 
-    private static string Show(GroupPartitionProgress position) => $"raftlog consume {Word(position.After.Topic)} -p {position.After.Partition} --from @{position.Next} -n 1 -o wide";
+    private static string ConsumeCommand(GroupPartitionProgress position) => $"raftlog consume {ShellArgument(position.After.Topic)} -p {position.After.Partition} --from @{position.NextOffset} -n 1 -o wide";
 
     /// <summary>Explains a member that has not committed in any partition where it lags.</summary>
-    private static Cause Standing(GroupAnalysis group, List<GroupPartitionProgress> own, List<GroupPartitionProgress> behind)
+    private static Cause NotCommitting(GroupAnalysis group, List<GroupPartitionProgress> own, List<GroupPartitionProgress> behind)
     {
-        var (who, during) = (Capital(Who(own[0])), Duration(group.Snapshot.Duration));
-        var standing = behind.FindAll(static each => each.Progress == Progress.Stands);
-        if (standing.Count == 0)
+        var (consumer, during) = (Capitalize(ConsumerName(own[0])), Duration(group.Snapshot.Duration));
+        var stalled = behind.FindAll(static each => each.Progress == Progress.Stalled);
+        if (stalled.Count == 0)
         {
             var isRetrying = behind.Exists(static each => each.Fetches?.Times >= RetriesMin);
             return new Cause(
-                isRetrying ? Severity.Warning : Severity.Info, "neverCommitted", $"{who} has never committed in {Names(behind)}.", [.. behind.Take(NamedMax).Select(Fetching)],
+                isRetrying ? Severity.Warning : Severity.Info, "neverCommitted", $"{consumer} has never committed in {Names(behind)}.", [.. behind.Take(ListedMax).Select(DescribeFetches)],
                 isRetrying ? "The consumer may be failing on its first record. Check its log." : "This is normal for a consumer that started at the latest offset or stores its offsets externally. Otherwise check its log.");
         }
 
-        var others = own.FindAll(static each => each is { Progress: Progress.KeepsUp, Read: > 0 });
-        if (standing is [var only] && others.Count > 0)
+        var others = own.FindAll(static each => each is { Progress: Progress.CaughtUp, ConsumeRate: > 0 });
+        if (stalled is [var only] && others.Count > 0)
         {
             return Poison(
-                group, only, $"The group is probably stuck on the record at offset {only.Next} of {only.Name}.",
-                [$"{who} has not committed in this partition for {during}, but has committed in {Names(others)}.", Fetching(only)]);
+                group, only, $"The group is probably stuck on the record at offset {only.NextOffset} of {only.Name}.",
+                [$"{consumer} has not committed in this partition for {during}, but has committed in {Names(others)}.", DescribeFetches(only)]);
         }
 
-        var message = $"{who} has not committed in {Names(standing)} for {during}, although records are available.";
-        List<string> evidence = [.. standing.Take(NamedMax).Select(static each => $"{Waiting(each)} {Fetching(each)}")];
-        return standing.TrueForAll(static each => each.Age < CommitsApartMax && each.Fetches?.Offset >= each.Before.EndOffset?.Value)
+        var message = $"{consumer} has not committed in {Names(stalled)} for {during}, although records are available.";
+        List<string> evidence = [.. stalled.Take(ListedMax).Select(static each => $"{DescribeLag(each)} {DescribeFetches(each)}")];
+        return stalled.TrueForAll(static each => each.Age < CommitIntervalMax && each.Fetches?.Offset >= each.Before.EndOffset?.Value)
             ? new Cause(
                 Severity.Info, "notCommittedYet", message, evidence, "The records are recent, and the member has fetched them. Kafka Streams commits every 30 s, and Kafka Connect every minute: sample for longer.",
-                $"raftlog explain group {Word(group.Group.Id)} --for 2m")
+                $"raftlog explain group {ShellArgument(group.Group.Id)} --for 2m")
             : new Cause(
                 Severity.Warning, "memberStuck", message, evidence,
                 "The member is stuck on one of these records, or has crashed and its session has not timed out yet. Check its log and the record. If its commit interval is long, sample for longer.",
-                Show(standing.MaxBy(static each => each.Age) ?? standing[0]));
+                ConsumeCommand(stalled.MaxBy(static each => each.Age) ?? stalled[0]));
     }
 
-    private static string Waiting(GroupPartitionProgress position) =>
-        $"The lag in {position.Name} is {RecordCount(position.Lag)}, starting at offset {position.Next}{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
+    private static string DescribeLag(GroupPartitionProgress position) =>
+        $"The lag in {position.Name} is {RecordCount(position.Lag)}, starting at offset {position.NextOffset}{(position.Age is { } age ? $", which is {Duration(age)} old" : "")}.";
 
-    private static string Fetching(GroupPartitionProgress position) => position.Fetches switch
+    private static string DescribeFetches(GroupPartitionProgress position) => position.Fetches switch
     {
         null => $"No fetch of {position.Name} by the member was observed.",
         { Times: >= RetriesMin } own => $"The member fetched offset {own.RepeatedOffset} of {position.Name} {own.Times} times.",
         var own => $"The member has fetched {position.Name} up to offset {own.Offset}.",
     };
 
-    private static Cause Lagging(GroupAnalysis group, List<GroupPartitionProgress> own, List<List<GroupPartitionProgress>> quick)
+    private static Cause Lagging(GroupAnalysis group, List<GroupPartitionProgress> own, List<List<GroupPartitionProgress>> caughtUp)
     {
         var (read, written, lag) = Sums(own);
-        var usual = quick.Average(static other => Sums(other).Written);
+        var usual = caughtUp.Average(static other => Sums(other).Written);
         var isSkewed = written > 2 * usual && read > usual && usual > 0;
         return new Cause(
-            Severity.Warning, "laggingMember", $"{Capital(Who(own[0]))} is behind in {Names(own.Where(static each => each.Progress != Progress.KeepsUp))}, while {Count(quick.Count, "other keeps", "others keep")} up.",
+            Severity.Warning, "laggingMember", $"{Capitalize(ConsumerName(own[0]))} is behind in {Names(own.Where(static each => each.Progress != Progress.CaughtUp))}, while {Count(caughtUp.Count, "other keeps", "others keep")} up.",
             [
                 $"The member's lag is {RecordCount(lag)}.",
-                Outlook(read, written, lag),
+                DescribeCatchUp(read, written, lag),
                 $"Each other member's partitions receive {Number(usual)} records/s on average.",
             ],
             isSkewed
                 ? "The load is skewed: this member is no slower than the others, but receives more records. Check its partitions for hot keys, or add members."
                 : "Check the consumer's host and the services that it calls. If you stop it, the other members take over its partitions.",
-            $"raftlog group lag {Word(group.Group.Id)}");
+            $"raftlog group lag {ShellArgument(group.Group.Id)}");
     }
 
     private static Cause AllSlow(GroupAnalysis group, List<GroupPartitionProgress> positions)
     {
         var (read, written, lag) = Sums(positions);
-        if (read > written) return new Cause(Severity.Info, "catchingUp", "The group is catching up on a backlog.", [Outlook(read, written, lag)], "Wait, or add members to catch up sooner.");
+        if (read > written) return new Cause(Severity.Info, "catchingUp", "The group is catching up on a backlog.", [DescribeCatchUp(read, written, lag)], "Wait, or add members to catch up sooner.");
         var (members, partitions) = (group.Group.Members.Count, group.Positions.Count);
         return new Cause(
             Severity.Warning, "tooSlow", "The group's consumers read more slowly than producers write.",
-            [Outlook(read, written, lag), $"The group has {Count(members, "member")} for {Count(partitions, "partition")}."],
+            [DescribeCatchUp(read, written, lag), $"The group has {Count(members, "member")} for {Count(partitions, "partition")}."],
             members < partitions ? "Add members, or speed up their processing." : "More members would be idle: add partitions first, or speed up the members' processing.");
     }
 
     private static (double Read, double Written, long Lag) Sums(List<GroupPartitionProgress> positions) =>
-        (positions.Sum(static each => each.Read), positions.Sum(static each => each.Written), positions.Sum(static each => each.Lag));
+        (positions.Sum(static each => each.ConsumeRate), positions.Sum(static each => each.ProduceRate), positions.Sum(static each => each.Lag));
 
-    private static string Outlook(double read, double written, long lag) =>
-        $"Consumption is {Number(read)} records/s and production is {Number(written)} records/s, so the lag {(read > written ? $"clears in {Takes(lag, read - written)}" : "is not shrinking")}.";
+    private static string DescribeCatchUp(double read, double written, long lag) =>
+        $"Consumption is {Number(read)} records/s and production is {Number(written)} records/s, so the lag {(read > written ? $"clears in {EstimatedTime(lag, read - written)}" : "is not shrinking")}.";
 }

@@ -31,7 +31,7 @@ internal sealed class NoLeaderCause
     internal static Cause Of(PartitionAnalysis partition, bool hasOtherCauses) => new NoLeaderCause(partition).Explain(hasOtherCauses);
 
     private static ReplicaLog? Newest(IEnumerable<ReplicaLog> logs) =>
-        logs.Where(static log => !log.IsDamaged && !log.Replica.IsWitness).MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
+        logs.Where(static log => !log.IsCorrupt && !log.Replica.IsWitness).MaxBy(static log => (log.LastTerm.Value, log.LastIndex.Value));
 
     private Cause Explain(bool hasOtherCauses)
     {
@@ -74,17 +74,17 @@ internal sealed class NoLeaderCause
         static string BrokersOf(IEnumerable<ReplicaIdentity> voters) => Brokers(voters.Select(static voter => voter.Node.Value));
     }
 
-    private bool Elects(List<ReplicaLog> logs) => ElectionForecast.Elects(logs, _partition.Image.State);
+    private bool Elects(List<ReplicaLog> logs) => ElectionForecast.CanElectLeader(logs, _partition.Image.State);
 
     private string? WhyNoVote(ReplicaIdentity voter)
     {
-        if (!_partition.Snapshot.IsThere(voter.Node.Value)) return "is unreachable";
+        if (!_partition.Snapshot.IsReachable(voter.Node.Value)) return "is unreachable";
         if (_partition.IsLost(voter)) return "has lost its replica with its data directory";
         var log = _reported.Find(log => log.Replica == voter);
-        var trouble = TroubleOf(voter);
-        if (trouble is ReplicaCondition.Failed or ReplicaCondition.Offline) return "cannot open its replica";
-        if (log?.IsDamaged ?? trouble == ReplicaCondition.Damaged) return "has a corrupt replica";
-        var reportsLogs = _partition.Snapshot.Watches.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
+        var fault = FaultOf(voter);
+        if (fault is ReplicaCondition.Failed or ReplicaCondition.Offline) return "cannot open its replica";
+        if (log?.IsCorrupt ?? fault == ReplicaCondition.Damaged) return "has a corrupt replica";
+        var reportsLogs = _partition.Snapshot.Observations.GetValueOrDefault(voter.Node.Value)?.Logs is not null;
         return log is null && reportsLogs ? $"has not opened its {(voter.IsWitness ? "witness" : "replica")}" : null;
     }
 
@@ -107,9 +107,9 @@ internal sealed class NoLeaderCause
     /// Returns a voter's reported or assumed log. Release 0.1.0 does not distinguish suspect from refilling replicas, so the worse case is assumed.
     /// </summary>
     private ReplicaLog LogOf(ReplicaIdentity voter) => _reported.Find(log => log.Replica == voter)
-        ?? (TroubleOf(voter) == ReplicaCondition.Refilling ? AssumeClean(voter) with { IsSuspect = true, IsRefilling = true } : AssumeClean(voter));
+        ?? (FaultOf(voter) == ReplicaCondition.Refilling ? AssumeClean(voter) with { IsSuspect = true, IsRefilling = true } : AssumeClean(voter));
 
-    private ReplicaCondition? TroubleOf(ReplicaIdentity voter) => voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
+    private ReplicaCondition? FaultOf(ReplicaIdentity voter) => voter.IsWitness ? null : _partition.ReplicaOn(voter.Node.Value)?.Trouble;
 
     /// <summary>The best case for a voter whose state is unknown: it has every entry that any other voter has.</summary>
     private ReplicaLog AssumeClean(ReplicaIdentity voter)

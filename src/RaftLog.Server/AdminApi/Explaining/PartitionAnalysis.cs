@@ -19,7 +19,7 @@ internal sealed class PartitionAnalysis
         // If the leader returned no observations, identify it from its followers' reports, or else from the metadata.
         var claims = _replicas.Where(static each => each.Value.Led is not null).OrderByDescending(static each => each.Value.Figures.Term).Select(static int? (each) => each.Key);
         var named = _replicas.Count > 0 ? _replicas.Values.Select(static replica => replica.Leader) : [partition.Leader.Value];
-        Leader = claims.Concat(named.Where(broker => broker is { } id && !snapshot.Watches.ContainsKey(id) && snapshot.IsThere(id))).FirstOrDefault();
+        Leader = claims.Concat(named.Where(broker => broker is { } id && !snapshot.Observations.ContainsKey(id) && snapshot.IsReachable(id))).FirstOrDefault();
     }
 
     internal DiagnosticSnapshot Snapshot { get; }
@@ -38,12 +38,12 @@ internal sealed class PartitionAnalysis
     internal int? Leader { get; }
 
     /// <summary>The leader's replica, or null if there is no leader or it returned no observations.</summary>
-    internal ReplicaObservation? Leading => Leader is { } leader ? ReplicaOn(leader) : null;
+    internal ReplicaObservation? LeaderReplica => Leader is { } leader ? ReplicaOn(leader) : null;
 
-    internal LeaderObservation? Led => Leading?.Led;
+    internal LeaderObservation? LeaderState => LeaderReplica?.Led;
 
     /// <summary>The partition's rejected produces on all brokers.</summary>
-    internal IEnumerable<ProduceRejection> Refusals => Snapshot.Watches.Values.SelectMany(static watch => watch.Produces.Refusals).Where(each => each.Partition == Id);
+    internal IEnumerable<ProduceRejection> Rejections => Snapshot.Observations.Values.SelectMany(static observation => observation.Produces.Refusals).Where(each => each.Partition == Id);
 
     /// <returns>Null if the partition no longer exists.</returns>
     internal static PartitionAnalysis? Of(DiagnosticSnapshot snapshot, PartitionId id) =>
@@ -55,27 +55,27 @@ internal sealed class PartitionAnalysis
     internal bool IsLost(ReplicaIdentity voter) =>
         Snapshot.Image.TryGetBroker(voter.Node, out var broker) && voter != broker.Identity && voter != broker.Identity.AsWitness();
 
-    internal string Answer(List<Cause> causes)
+    internal string Summarize(List<Cause> causes)
     {
         if (Leader is not { } leader) return $"{Name} has no leader, and cannot be written or read.";
         var copies = Image.State.Voters.CopyCount();
-        var state = (Leading, Led) is ({ } leading, { } led)
+        var state = (LeaderReplica, LeaderState) is ({ } leading, { } led)
             ? $"{Name} is led by broker {leader} in term {leading.Figures.Term}, with {led.InSync.Count} of {DisplayFormat.Count(copies, "replica")} in sync."
             : $"{Name} is led by broker {leader}.";
         if (Image.IsReassigning) state += $" It is being reassigned to {Brokers(Image.Target.Copies().Select(static each => each.Node.Value))}.";
         return causes switch
         {
-            [] when Led is not null => $"{state} No problems were found.",
+            [] when LeaderState is not null => $"{state} No problems were found.",
             [{ Severity: Severity.Error }, ..] => $"{state} Client requests are rejected or blocked.",
-            [{ Severity: Severity.Warning }, ..] when Led is not null && !Refusals.Any() => $"{state} It accepts produce and fetch requests.",
+            [{ Severity: Severity.Warning }, ..] when LeaderState is not null && !Rejections.Any() => $"{state} It accepts produce and fetch requests.",
             _ => state,
         };
     }
 
-    internal IEnumerable<ReplicaLook> Looks() => Members.Select(broker =>
+    internal IEnumerable<ReplicaLook> DescribeReplicas() => Members.Select(broker =>
     {
         var figures = ReplicaOn(broker) is { Trouble: not ReplicaCondition.Failed } replica ? replica.Figures : null;
-        return new ReplicaLook(broker, RoleOf(broker), StateOf(broker), figures?.Term, figures?.End, figures?.Bytes, Ms(Snapshot.Watches.GetValueOrDefault(broker)?.MeanSync));
+        return new ReplicaLook(broker, RoleOf(broker), StateOf(broker), figures?.Term, figures?.End, figures?.Bytes, Ms(Snapshot.Observations.GetValueOrDefault(broker)?.MeanSync));
     });
 
     internal MemberRole RoleOf(int broker)
@@ -91,9 +91,9 @@ internal sealed class PartitionAnalysis
 
     internal ReplicaCondition StateOf(int broker)
     {
-        if (!Snapshot.IsThere(broker)) return ReplicaCondition.Offline;
+        if (!Snapshot.IsReachable(broker)) return ReplicaCondition.Offline;
         if (ReplicaOn(broker)?.Trouble is { } trouble) return trouble;
-        var inSync = Led?.InSync ?? (Leader is null ? [] : [.. Image.State.InSync.Select(static node => node.Value)]);
+        var inSync = LeaderState?.InSync ?? (Leader is null ? [] : [.. Image.State.InSync.Select(static node => node.Value)]);
         return inSync.Contains(broker) || RoleOf(broker) == MemberRole.Witness ? ReplicaCondition.InSync : ReplicaCondition.Behind;
     }
 }

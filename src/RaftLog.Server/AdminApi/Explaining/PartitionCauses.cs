@@ -13,39 +13,39 @@ internal static class PartitionCauses
 {
     internal static List<Cause> Of(PartitionAnalysis partition)
     {
-        List<Cause> below = [.. BrokerCauses.Of(partition.Snapshot, partition.Members), .. Disks(partition), .. Replicas(partition)];
-        if (partition.Leader is null) return [NoLeaderCause.Of(partition, below.Count > 0), .. below];
-        if (partition.Led is not { } led) return below;
-        List<Cause> causes = [.. TooFewInSync(partition, led), .. ReassignmentCauses.Of(partition), .. below, .. Behind(partition, below)];
+        List<Cause> underlying = [.. BrokerCauses.Of(partition.Snapshot, partition.Members), .. Disks(partition), .. Replicas(partition)];
+        if (partition.Leader is null) return [NoLeaderCause.Of(partition, underlying.Count > 0), .. underlying];
+        if (partition.LeaderState is not { } led) return underlying;
+        List<Cause> causes = [.. TooFewInSync(partition, led), .. ReassignmentCauses.Of(partition), .. underlying, .. LaggingFollowers(partition, underlying)];
         if (TransactionCause.Of(partition) is { } transaction) causes.Add(transaction);
         if (led.IsStalled) Stalled(partition, causes);
-        causes.AddRange(ProduceErrorCauses.Of(partition.Name, partition.Refusals, causes));
+        causes.AddRange(ProduceErrorCauses.Of(partition.Name, partition.Rejections, causes));
         return causes;
     }
 
     private static IEnumerable<Cause> TooFewInSync(PartitionAnalysis partition, LeaderObservation led)
     {
         if (led.InSync.Count >= led.InSyncMin) yield break;
-        var lacking = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
+        var outOfSync = partition.Image.State.Voters.Copies().Select(static voter => voter.Node.Value).Except(led.InSync);
         yield return new Cause(
             Severity.Error, ProblemCodes.UnderMinInSync,
             $"{partition.Name} rejects produce requests with acks=all: min.insync.replicas is {led.InSyncMin}, but the ISR size is {led.InSync.Count}.",
-            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(lacking)}.", .. ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.NotEnoughReplicas)],
-            $"Bring back {Brokers(lacking)}. If producers cannot wait, lower min.insync.replicas temporarily: "
+            [$"In sync: {Brokers(led.InSync)}. Not in sync: {Brokers(outOfSync)}.", .. ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.NotEnoughReplicas)],
+            $"Bring back {Brokers(outOfSync)}. If producers cannot wait, lower min.insync.replicas temporarily: "
             + $"a record is then acknowledged with {Count(led.InSync.Count, "copy", "copies")}{(led.InSync.Count > 1 ? "" : ", and is lost if that disk fails")}.",
-            led.InSync.Count > 1 ? $"raftlog topic config set {Word(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
+            led.InSync.Count > 1 ? $"raftlog topic config set {ShellArgument(partition.Topic.Name)} min.insync.replicas={led.InSync.Count}" : null);
     }
 
     private static IEnumerable<Cause> Disks(PartitionAnalysis partition)
     {
         foreach (var broker in partition.Members)
         {
-            if (!partition.Snapshot.Watches.TryGetValue(broker, out var watch)) continue;
-            if (watch.Disk.IsFull)
+            if (!partition.Snapshot.Observations.TryGetValue(broker, out var observation)) continue;
+            if (observation.Disk.IsFull)
             {
                 var leads = broker == partition.Leader;
                 yield return BrokerCauses.DiskFull(
-                    broker, watch.Disk, leads ? Severity.Error : Severity.Warning, leads ? ProduceErrorCauses.Evidence(partition.Refusals, ErrorCode.KafkaStorageError) : []);
+                    broker, observation.Disk, leads ? Severity.Error : Severity.Warning, leads ? ProduceErrorCauses.Evidence(partition.Rejections, ErrorCode.KafkaStorageError) : []);
             }
             else if (BrokerCauses.SlowDisk(partition.Snapshot, broker, partition.ReplicaOn(broker) is { IsDiskStalled: true, Trouble: null }) is { } slow)
             {
@@ -59,18 +59,18 @@ internal static class PartitionCauses
         foreach (var broker in partition.Members)
         {
             var replica = partition.ReplicaOn(broker);
-            string[] detail = replica?.Detail is { } words ? [Ended(Capital(words))] : [];
-            var its = $"The replica of {partition.Name} on broker {broker}";
+            string[] detail = replica?.Detail is { } words ? [WithPeriod(Capitalize(words))] : [];
+            var subject = $"The replica of {partition.Name} on broker {broker}";
             Cause? cause = replica?.Trouble switch
             {
                 ReplicaCondition.Failed => new(
-                    Severity.Warning, "replicaFailed", $"{its} has failed or cannot be opened.", detail, "Check the broker's disk and log. The broker retries automatically."),
+                    Severity.Warning, "replicaFailed", $"{subject} has failed or cannot be opened.", detail, "Check the broker's disk and log. The broker retries automatically."),
                 ReplicaCondition.Damaged => new(
-                    Severity.Warning, "damaged", $"{its} is corrupt.", detail,
+                    Severity.Warning, "damaged", $"{subject} is corrupt.", detail,
                     "Check that disk. The broker repairs corrupt ranges from other replicas. This command lists the leader's corrupt ranges, and offers to discard those that no replica has.",
-                    $"raftlog topic discard-corrupt {Word(partition.Topic.Name)} --partition {partition.Id.Partition}"),
+                    $"raftlog topic discard-corrupt {ShellArgument(partition.Topic.Name)} --partition {partition.Id.Partition}"),
                 ReplicaCondition.Refilling => new(
-                    Severity.Info, "refilling", $"{its} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.", [],
+                    Severity.Info, "refilling", $"{subject} may have lost records. {(partition.Leader is null ? "It needs a leader to check and refill it" : "The leader is refilling it")}.", [],
                     "Do not restart another broker until the replica rejoins the ISR."),
                 _ => null,
             };
@@ -79,12 +79,12 @@ internal static class PartitionCauses
     }
 
     /// <summary>Reports out-of-sync followers that no earlier cause explains.</summary>
-    private static IEnumerable<Cause> Behind(PartitionAnalysis partition, List<Cause> named)
+    private static IEnumerable<Cause> LaggingFollowers(PartitionAnalysis partition, List<Cause> knownCauses)
     {
-        var (leading, seconds) = (partition.Leading!, partition.Snapshot.Duration.TotalSeconds); // the caller checked Led
+        var (leading, seconds) = (partition.LeaderReplica!, partition.Snapshot.Duration.TotalSeconds); // the caller checked Led
         foreach (var broker in partition.Members.Where(broker => partition.RoleOf(broker) == MemberRole.Follower && partition.StateOf(broker) == ReplicaCondition.Behind))
         {
-            if (named.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock)) continue;
+            if (knownCauses.Exists(cause => cause.Broker == broker && cause.Code != ProblemCodes.Clock)) continue;
             string[] evidence = partition.ReplicaOn(broker) is { } own
                 ? [$"The replica lags by {RecordCount(Math.Max(0, leading.Figures.End - own.Figures.End))}. It grows by {BytesPerSecond(own.Growth / seconds)}, and the leader by {BytesPerSecond(leading.Growth / seconds)}."]
                 : [];
@@ -97,7 +97,7 @@ internal static class PartitionCauses
     /// <summary>Raises slow disks that block commits to errors. If no error explains the stall, reports the stall itself.</summary>
     private static void Stalled(PartitionAnalysis partition, List<Cause> causes)
     {
-        var figures = partition.Leading!.Figures; // the caller checked Led
+        var figures = partition.LeaderReplica!.Figures; // the caller checked Led
         var seen = $"{partition.Name} has not committed offset {figures.HighWatermark} in {Duration(partition.Snapshot.Duration)}, and its log ends at {figures.End}.";
         for (var i = 0; i < causes.Count; i++)
         {

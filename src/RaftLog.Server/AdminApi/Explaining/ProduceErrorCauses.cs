@@ -10,11 +10,11 @@ namespace RaftLog.Server.AdminApi.Explaining;
 internal static class ProduceErrorCauses
 {
     /// <param name="where">The partition or topic name.</param>
-    /// <param name="refusals">The rejected produces.</param>
-    /// <param name="named">The causes already found.</param>
-    internal static List<Cause> Of(string where, IEnumerable<ProduceRejection> refusals, List<Cause> named) =>
+    /// <param name="rejections">The rejected produces.</param>
+    /// <param name="knownCauses">The causes already found.</param>
+    internal static List<Cause> Of(string where, IEnumerable<ProduceRejection> rejections, List<Cause> knownCauses) =>
     [
-        .. refusals.GroupBy(static each => each.Error).Where(same => !named.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
+        .. rejections.GroupBy(static each => each.Error).Where(same => !knownCauses.Exists(cause => Explains(cause, same.Key))).Select(same => new Cause(
             same.Key == ErrorCode.NotLeaderOrFollower ? Severity.Info : Severity.Warning,
             same.Key == ErrorCode.InvalidTimestamp ? ProblemCodes.Clock : "refused",
             $"Produce requests to {where} fail with {same.Key.ProtocolName()}.",
@@ -23,10 +23,10 @@ internal static class ProduceErrorCauses
     ];
 
     /// <summary>Yields one sentence if any batch failed with this error.</summary>
-    internal static IEnumerable<string> Evidence(IEnumerable<ProduceRejection> refusals, ErrorCode error)
+    internal static IEnumerable<string> Evidence(IEnumerable<ProduceRejection> rejections, ErrorCode error)
     {
-        if (refusals.Where(each => each.Error == error).ToList() is [var first, ..] all)
-            yield return Ended($"{BatchCount(all.Sum(static each => each.Count))} failed with {error.ProtocolName()}: {first.Message ?? error.DefaultMessage()}");
+        if (rejections.Where(each => each.Error == error).ToList() is [var first, ..] all)
+            yield return WithPeriod($"{BatchCount(all.Sum(static each => each.Count))} failed with {error.ProtocolName()}: {first.Message ?? error.DefaultMessage()}");
     }
 
     private static bool Explains(Cause cause, ErrorCode error) => cause.Severity == Severity.Error && (cause.Code, error) is

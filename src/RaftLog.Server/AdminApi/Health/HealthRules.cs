@@ -96,7 +96,7 @@ internal static class HealthRules
             var brokers = same.SelectMany(static each => each.OutOfSync).Distinct().ToList();
 
             // Without a controller, the CLI cannot distinguish RaftLog from Apache Kafka.
-            var explain = $"To find the cause (RaftLog only): raftlog explain partition {Phrases.Word(same.First().Topic)}/{same.First().Index}";
+            var explain = $"To find the cause (RaftLog only): raftlog explain partition {Phrases.ShellArgument(same.First().Topic)}/{same.First().Index}";
             yield return same.Key == PartitionCondition.Leaderless
                 ? new(
                     Severity.Error, "leaderless", $"{count} no leader, and cannot be written or read: {names}.",

@@ -13,13 +13,13 @@ internal static class BrokerResource
         List<BrokerSummary> brokers = [];
         foreach (var (id, broker) in request.Image.Brokers)
         {
-            var vitals = reports.Find(report => report.Broker == id)?.Vitals;
-            var presence = vitals is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
+            var status = reports.Find(report => report.Broker == id)?.Vitals;
+            var availability = status is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
             brokers.Add(new BrokerSummary(
-                id, broker.IsFenced ? BrokerAvailability.Down : presence, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
+                id, broker.IsFenced ? BrokerAvailability.Down : availability, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
                 [.. broker.Endpoints.Select(static each => new AdvertisedListener(each.Listener, each.Host, each.Port, each.SecurityProtocol))],
                 partitions.Count(each => each.Leader == id), partitions.Count(each => each.View.Replicas.Contains(id)),
-                vitals?.Version, vitals?.Traffic.StartedAt, vitals?.Disk.LogBytes, vitals?.Checks ?? [], vitals?.Followers ?? []));
+                status?.Version, status?.Traffic.StartedAt, status?.Disk.LogBytes, status?.Checks ?? [], status?.Followers ?? []));
         }
 
         return new BrokerList(brokers, missing);

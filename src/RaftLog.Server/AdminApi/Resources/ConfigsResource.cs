@@ -27,12 +27,12 @@ internal static class ConfigsResource
 
     private static async Task<ConfigList> DescribeAsync(ApiRequest request, NodeId broker, ConfigResourceType type, string name)
     {
-        var question = new DescribeConfigsRequest
+        var kafkaRequest = new DescribeConfigsRequest
         {
             Resources = [new() { ResourceType = (sbyte)type, ResourceName = name, ConfigurationKeys = null }],
             IncludeDocumentation = true,
         };
-        var result = (await request.Services.Calls.AskAsync<DescribeConfigsResponse>(request, broker, question, version: 4)).Results[0];
+        var result = (await request.Services.Calls.QueryAsync<DescribeConfigsResponse>(request, broker, kafkaRequest, version: 4)).Results[0];
         if (result.ErrorCode != ErrorCode.None) throw ApiException.Of(result.ErrorCode, "The configs cannot be read", result.ErrorMessage);
         return new ConfigList(
         [

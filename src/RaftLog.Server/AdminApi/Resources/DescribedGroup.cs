@@ -23,10 +23,10 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
         if (coordinator.IsNone) throw Failed(request, ErrorCode.CoordinatorNotAvailable);
         var group = await DescribeClassicAsync(request, coordinator) ?? await DescribeConsumerAsync(request, coordinator) ?? throw NotFound(request);
 
-        var question = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
-        var answer = await request.Services.Calls.AskAsync<OffsetFetchResponse>(request, coordinator, question, version: 7);
-        if (answer.ErrorCode != ErrorCode.None) throw Failed(request, answer.ErrorCode);
-        foreach (var topic in answer.Topics)
+        var kafkaRequest = new OffsetFetchRequest { GroupId = request.Name, Topics = null };
+        var response = await request.Services.Calls.QueryAsync<OffsetFetchResponse>(request, coordinator, kafkaRequest, version: 7);
+        if (response.ErrorCode != ErrorCode.None) throw Failed(request, response.ErrorCode);
+        foreach (var topic in response.Topics)
         {
             foreach (var row in topic.Partitions.Where(static row => row.CommittedOffset >= 0)) group.Offsets[new TopicPartition(topic.Name, row.PartitionIndex)] = row.CommittedOffset;
         }
@@ -36,9 +36,9 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
 
     private static async Task<DescribedGroup?> DescribeClassicAsync(ApiRequest request, NodeId coordinator)
     {
-        var answer = await request.Services.Calls.AskAsync<DescribeGroupsResponse>(request, coordinator, new DescribeGroupsRequest { Groups = [request.Name] }, version: 6);
-        var group = answer.Groups[0];
-        if (!IsThere(request, group.ErrorCode)) return null;
+        var response = await request.Services.Calls.QueryAsync<DescribeGroupsResponse>(request, coordinator, new DescribeGroupsRequest { Groups = [request.Name] }, version: 6);
+        var group = response.Groups[0];
+        if (!Exists(request, group.ErrorCode)) return null;
         return new DescribedGroup(coordinator, "classic", group.GroupState, group.ProtocolData, group.Members.ConvertAll(member =>
         {
             // Other protocol types, such as Kafka Connect's, use a different assignment format.
@@ -51,15 +51,15 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
 
     private static async Task<DescribedGroup?> DescribeConsumerAsync(ApiRequest request, NodeId coordinator)
     {
-        var question = new ConsumerGroupDescribeRequest { GroupIds = [request.Name] };
-        var group = (await request.Services.Calls.AskAsync<ConsumerGroupDescribeResponse>(request, coordinator, question, version: 1)).Groups[0];
-        if (!IsThere(request, group.ErrorCode)) return null;
+        var kafkaRequest = new ConsumerGroupDescribeRequest { GroupIds = [request.Name] };
+        var group = (await request.Services.Calls.QueryAsync<ConsumerGroupDescribeResponse>(request, coordinator, kafkaRequest, version: 1)).Groups[0];
+        if (!Exists(request, group.ErrorCode)) return null;
         return new DescribedGroup(coordinator, "consumer", group.GroupState, group.AssignorName, group.Members.ConvertAll(static member => new GroupMember(
             member.MemberId, member.InstanceId, member.ClientId, member.ClientHost,
             member.Assignment.TopicPartitions.ConvertAll(static topic => new AssignedTopic(topic.TopicName, topic.Partitions)))));
     }
 
-    private static bool IsThere(ApiRequest request, ErrorCode error) => error switch
+    private static bool Exists(ApiRequest request, ErrorCode error) => error switch
     {
         ErrorCode.None => true,
         ErrorCode.GroupIdNotFound or ErrorCode.InvalidGroupId or ErrorCode.UnsupportedVersion => false,

@@ -16,9 +16,9 @@ internal static class EventResource
 
     internal static async Task<Page<ClusterEvent>> ListAsync(ApiRequest request)
     {
-        var question = new EventListQuery(request.Text(Search), request.Word<BrokerEventKind>(Kind), request.Word<Severity>(Level) ?? Severity.Info, Paging.Of(request, "-time"));
-        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Events: question));
-        var shares = reports.Select(static report => report.Events).OfType<Page<ClusterEvent>>().ToList();
-        return question.Paging.PageOf(shares.SelectMany(static share => share.Items), EventListQuery.PlaceOf, shares.Sum(static share => share.Total), missing);
+        var query = new EventListQuery(request.Text(Search), request.EnumValue<BrokerEventKind>(Kind), request.EnumValue<Severity>(Level) ?? Severity.Info, Paging.Of(request, "-time"));
+        var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Events: query));
+        var brokerPages = reports.Select(static report => report.Events).OfType<Page<ClusterEvent>>().ToList();
+        return query.Paging.PageOf(brokerPages.SelectMany(static brokerPage => brokerPage.Items), EventListQuery.SortPositionOf, brokerPages.Sum(static brokerPage => brokerPage.Total), missing);
     }
 }

@@ -14,53 +14,53 @@ namespace RaftLog.Server.AdminApi.Resources;
 /// </summary>
 internal static class OffsetResetter
 {
-    internal static async Task<MoveEffect> MoveAsync(ApiRequest request, OffsetMove move)
+    internal static async Task<MoveEffect> ResetAsync(ApiRequest request, OffsetMove reset)
     {
         request.Caller.Require(ApiKey.OffsetCommit, AclOperation.Read, AclResource.Group, request.Name);
-        var topic = request.Topic(move.Topic, ApiKey.OffsetCommit, AclOperation.Read);
-        Check(move);
-        var named = move.Plan?.Select(static step => step.Partition) ?? move.Partitions ?? Enumerable.Range(0, topic.Partitions.Length);
+        var topic = request.Topic(reset.Topic, ApiKey.OffsetCommit, AclOperation.Read);
+        Validate(reset);
+        var named = reset.Plan?.Select(static step => step.Partition) ?? reset.Partitions ?? Enumerable.Range(0, topic.Partitions.Length);
         List<int> partitions = [.. named.Distinct().Order().Select(partition => ApiRequest.PartitionOf(topic, partition))];
         var group = await DescribedGroup.FindAsync(request);
-        var effects = await PlanAsync(request, move, group, topic, partitions);
+        var effects = await PlanAsync(request, reset, group, topic, partitions);
         var obstacle = group.Members.Count == 0
             ? null
             : $"Group '{request.Name}' has {(group.Members.Count == 1 ? "a member" : $"{group.Members.Count} members")}, whose commits would overwrite the reset. Stop its consumers first.";
-        if (move.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
+        if (reset.DryRun) return new MoveEffect(IsApplied: false, obstacle, effects);
         if (obstacle is not null) throw new ApiException(StatusCodes.Status409Conflict, ErrorCode.NonEmptyGroup, obstacle);
 
         var rows = effects.ConvertAll(static effect => new OffsetCommitRequest.Partition { PartitionIndex = effect.Partition, CommittedOffset = effect.After.Value });
         var commit = new OffsetCommitRequest { GroupId = request.Name, Topics = [new() { Name = topic.Name, Partitions = rows }] };
         var change = $"offsets of {topic.Name}: {string.Join(", ", effects.Select(static effect => $"{effect.Partition} from {effect.Before?.Value ?? -1} to {effect.After.Value}"))}";
-        var answer = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(request.Caller, group.Coordinator, commit, version: 8, ($"group {request.Name}", change), ErrorOf);
-        return ErrorOf(answer) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be reset") : new MoveEffect(IsApplied: true, null, effects);
+        var commitResponse = await request.Services.Calls.ChangeAsync<OffsetCommitResponse>(request.Caller, group.Coordinator, commit, version: 8, ($"group {request.Name}", change), ErrorOf);
+        return ErrorOf(commitResponse) is not ErrorCode.None and var error ? throw ApiException.Of(error, "The offsets cannot be reset") : new MoveEffect(IsApplied: true, null, effects);
     }
 
-    private static void Check(OffsetMove move)
+    private static void Validate(OffsetMove reset)
     {
-        if (!Enum.IsDefined(move.To)) throw ApiException.Invalid("The field 'to' must be one of: start, end, time, offset, shift, plan.");
-        if ((move.To is OffsetResetTarget.Plan) != (move.Plan is not null) || move is { Plan: not null, Partitions: not null })
+        if (!Enum.IsDefined(reset.To)) throw ApiException.Invalid("The field 'to' must be one of: start, end, time, offset, shift, plan.");
+        if ((reset.To is OffsetResetTarget.Plan) != (reset.Plan is not null) || reset is { Plan: not null, Partitions: not null })
             throw ApiException.Invalid("The field 'plan' is required if 'to' is plan, and not allowed otherwise. It cannot be combined with 'partitions'.");
-        if (move.Plan is { } plan && (plan is [] || plan.Any(static step => step is null) || plan.DistinctBy(static step => step.Partition).Count() < plan.Count))
+        if (reset.Plan is { } plan && (plan is [] || plan.Any(static step => step is null) || plan.DistinctBy(static step => step.Partition).Count() < plan.Count))
             throw ApiException.Invalid("A plan must list at least one partition, without duplicates. Send the partitions from a dry run's response.");
-        if (move.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Omit it to reset all partitions.");
-        if ((move.To is OffsetResetTarget.Time or OffsetResetTarget.Offset or OffsetResetTarget.Shift) == (move.Value is null))
+        if (reset.Partitions is []) throw ApiException.Invalid("The list of partitions is empty. Omit it to reset all partitions.");
+        if ((reset.To is OffsetResetTarget.Time or OffsetResetTarget.Offset or OffsetResetTarget.Shift) == (reset.Value is null))
             throw ApiException.Invalid("The field 'value' is required if 'to' is time, offset or shift, and not allowed otherwise.");
-        if (move is { To: OffsetResetTarget.Time or OffsetResetTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
+        if (reset is { To: OffsetResetTarget.Time or OffsetResetTarget.Offset, Value.Value: < 0 }) throw ApiException.Invalid("A time or an offset cannot be negative.");
     }
 
-    private static async Task<List<MovedOffset>> PlanAsync(ApiRequest request, OffsetMove move, DescribedGroup group, TopicImage topic, List<int> partitions)
+    private static async Task<List<MovedOffset>> PlanAsync(ApiRequest request, OffsetMove reset, DescribedGroup group, TopicImage topic, List<int> partitions)
     {
-        var value = move.Value?.Value ?? 0;
-        var plan = move.Plan?.ToDictionary(static step => step.Partition) ?? [];
+        var value = reset.Value?.Value ?? 0;
+        var plan = reset.Plan?.ToDictionary(static step => step.Partition) ?? [];
         var starts = await OffsetsAtAsync(Leaders.Earliest);
-        var timed = move.To == OffsetResetTarget.Time ? await OffsetsAtAsync(value) : [];
+        var timed = reset.To == OffsetResetTarget.Time ? await OffsetsAtAsync(value) : [];
         var ends = await OffsetsAtAsync(Leaders.Latest);
         return partitions.ConvertAll(partition =>
         {
             var (start, end) = (starts[partition], Math.Max(starts[partition], ends[partition]));
             long? before = group.Offsets.TryGetValue(new TopicPartition(topic.Name, partition), out var committed) ? committed : null;
-            var wanted = move.To switch
+            var wanted = reset.To switch
             {
                 OffsetResetTarget.Start => start,
                 OffsetResetTarget.End => end,

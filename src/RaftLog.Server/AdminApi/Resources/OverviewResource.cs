@@ -17,11 +17,11 @@ internal static class OverviewResource
     {
         var (image, cluster) = (request.Image, request.Services.Handlers.Cluster);
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
-        List<BrokerStatusReport> vitals = [.. reports.Select(static report => report.Vitals).OfType<BrokerStatusReport>()];
-        var partitions = PartitionSummary.Of(request, image.TopicsByName.Values).ToLookup(static standing => standing.Condition);
+        List<BrokerStatusReport> statuses = [.. reports.Select(static report => report.Vitals).OfType<BrokerStatusReport>()];
+        var partitions = PartitionSummary.Of(request, image.TopicsByName.Values).ToLookup(static summary => summary.Condition);
         var controller = cluster.Controller;
-        var problems = Diagnosis.Of(image, controller, partitions, vitals, missing);
-        var topics = image.TopicsByName.Values.Where(topic => !topic.IsInternal && request.Caller.Sees(topic.Name)).ToList();
+        var problems = Diagnosis.Of(image, controller, partitions, statuses, missing);
+        var topics = image.TopicsByName.Values.Where(topic => !topic.IsInternal && request.Caller.CanDescribeTopic(topic.Name)).ToList();
         var counts = new ClusterCounts(
             image.Brokers.Count, image.Brokers.Values.Count(static broker => !broker.IsFenced), topics.Count, topics.Sum(static topic => topic.Partitions.Length),
             partitions[PartitionCondition.Leaderless].Count(), partitions[PartitionCondition.UnderReplicated].Count());
@@ -29,7 +29,7 @@ internal static class OverviewResource
         var address = image.TryGetBroker(cluster.SelfId, out var self) ? AddressFor(request.Host, self.Endpoints) : null;
         return new Overview(
             cluster.ClusterId, BuildIdentity.Version, cluster.SelfId.Value, address, controller.IsNone ? null : controller.Value, request.Caller.Client.Principal, health,
-            problems, counts, vitals.ConvertAll(static each => each.Traffic), missing);
+            problems, counts, statuses.ConvertAll(static each => each.Traffic), missing);
     }
 
     /// <summary>

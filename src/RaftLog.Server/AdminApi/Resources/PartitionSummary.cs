@@ -38,7 +38,7 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
     {
         var (services, image) = (request.Services.Handlers, request.Image);
         var view = PartitionView.Of(services.Leadership, image, topic, partition, listener: null, MetadataVersion);
-        var isLed = view.Error == ErrorCode.None && !services.Leadership.IsOutOfReach(image, topic, partition);
+        var isLed = view.Error == ErrorCode.None && !services.Leadership.IsOffline(image, topic, partition);
         return new PartitionSummary(topic, partition, isLed ? view.LeaderId : null, view);
     }
 }

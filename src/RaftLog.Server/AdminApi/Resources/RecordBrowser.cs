@@ -38,7 +38,7 @@ internal sealed class RecordBrowser
         foreach (var pair in token?.Split(',') ?? [])
         {
             if (pair.Split(':') is not [var left, var right] || !int.TryParse(left, CultureInfo.InvariantCulture, out var partition) || !long.TryParse(right, CultureInfo.InvariantCulture, out var position))
-                throw Paging.ForeignToken();
+                throw Paging.InvalidToken();
             positions[partition] = position;
         }
 
@@ -84,7 +84,7 @@ internal sealed class RecordBrowser
 
         async Task<Dictionary<int, long>> OffsetsAtAsync(long timestamp)
         {
-            var (offsets, failures) = await Leaders.ListOffsetsAsync(_request, _topic, partitions, timestamp, _query.OnlyStable);
+            var (offsets, failures) = await Leaders.ListOffsetsAsync(_request, _topic, partitions, timestamp, _query.IsReadCommitted);
             _failures.AddRange(failures);
             partitions.RemoveAll(partition => !offsets.ContainsKey(partition));
             return offsets;
@@ -103,12 +103,12 @@ internal sealed class RecordBrowser
         var started = time.GetTimestamp();
         var fetchBytes = (int)Math.Clamp(_query.ScanBytesMax / (4 * Math.Max(1, all.Count)), 16 << 10, _query.Search is null ? 256 << 10 : 1 << 20);
         List<StoredRecord> records = [];
-        ScanStop? usedUp = null;
+        ScanStop? exhaustedBudget = null;
         while (records.Count < _query.Limit)
         {
-            var able = open.Where(cursor => usedUp is null ? !cursor.IsDone : cursor.HasRecord);
-            var next = _query.IsNewestFirst ? able.MaxBy(static cursor => cursor.Timestamp) : able.MinBy(static cursor => cursor.Timestamp);
-            if (next is null) return (records, usedUp ?? ScanStop.End);
+            var candidates = open.Where(cursor => exhaustedBudget is null ? !cursor.IsDone : cursor.HasRecord);
+            var next = _query.IsNewestFirst ? candidates.MaxBy(static cursor => cursor.Timestamp) : candidates.MinBy(static cursor => cursor.Timestamp);
+            if (next is null) return (records, exhaustedBudget ?? ScanStop.End);
             if (next.HasRecord)
             {
                 records.Add(next.Take());
@@ -125,8 +125,8 @@ internal sealed class RecordBrowser
                 open.Remove(next);
             }
 
-            if (all.Sum(static cursor => cursor.ScannedBytes) >= _query.ScanBytesMax) usedUp = ScanStop.ScanBytes;
-            else if (time.GetElapsedTime(started) >= ScanTimeMax) usedUp = ScanStop.Time;
+            if (all.Sum(static cursor => cursor.ScannedBytes) >= _query.ScanBytesMax) exhaustedBudget = ScanStop.ScanBytes;
+            else if (time.GetElapsedTime(started) >= ScanTimeMax) exhaustedBudget = ScanStop.Time;
         }
 
         return (records, ScanStop.Limit);

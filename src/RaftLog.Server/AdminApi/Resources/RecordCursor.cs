@@ -18,9 +18,9 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
     private readonly Queue<StoredRecord> _found = [];
 
     /// <summary>The boundary between scanned and unscanned offsets.</summary>
-    private long _edge = Math.Clamp(position, log.Start, Math.Max(log.Start, log.End));
+    private long _scanBoundary = Math.Clamp(position, log.Start, Math.Max(log.Start, log.End));
 
-    private long _frontier = query.IsNewestFirst ? long.MaxValue : long.MinValue;
+    private long _lastScannedTimestamp = query.IsNewestFirst ? long.MaxValue : long.MinValue;
 
     /// <summary>The number of offsets that the next backward step covers.</summary>
     private long _stride = query.Limit;
@@ -28,14 +28,14 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
     internal int Partition => partition;
 
     /// <summary>The resume position: the next offset to return, or that offset plus one when reading backwards.</summary>
-    internal long Position => _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _edge;
+    internal long Position => _found.TryPeek(out var next) ? next.Offset.Value + (query.IsNewestFirst ? 1 : 0) : _scanBoundary;
 
     /// <summary>The timestamp of the next buffered record, or else of the last scanned record.</summary>
-    internal long Timestamp => _found.TryPeek(out var next) ? next.Timestamp.Value : _frontier;
+    internal long Timestamp => _found.TryPeek(out var next) ? next.Timestamp.Value : _lastScannedTimestamp;
 
     internal bool HasRecord => _found.Count > 0;
 
-    internal bool IsDone => !HasRecord && (query.IsNewestFirst ? _edge <= log.Start : _edge >= log.End);
+    internal bool IsDone => !HasRecord && (query.IsNewestFirst ? _scanBoundary <= log.Start : _scanBoundary >= log.End);
 
     internal long ScannedRecords { get; private set; }
 
@@ -47,10 +47,10 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
     /// <exception cref="ApiException">The records cannot be read right now.</exception>
     internal async Task AdvanceAsync(int fetchBytes)
     {
-        var window = query.IsNewestFirst ? await StepBackAsync(fetchBytes) : await FetchAsync(_edge, log.End, fetchBytes);
+        var window = query.IsNewestFirst ? await StepBackAsync(fetchBytes) : await FetchAsync(_scanBoundary, log.End, fetchBytes);
         foreach (var record in query.IsNewestFirst ? window.Found.Reverse() : window.Found) _found.Enqueue(record);
-        _edge = query.IsNewestFirst ? window.Start : window.End;
-        _frontier = window.Frontier ?? _frontier;
+        _scanBoundary = query.IsNewestFirst ? window.Start : window.End;
+        _lastScannedTimestamp = window.LastScannedTimestamp ?? _lastScannedTimestamp;
         ScannedRecords += window.Records;
     }
 
@@ -59,9 +59,9 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
     {
         while (true)
         {
-            var from = Math.Max(log.Start, _edge - _stride);
-            var window = await FetchAsync(from, _edge, fetchBytes);
-            if (window.End < _edge)
+            var from = Math.Max(log.Start, _scanBoundary - _stride);
+            var window = await FetchAsync(from, _scanBoundary, fetchBytes);
+            if (window.End < _scanBoundary)
             {
                 _stride = Math.Max(1, (window.End - from) / 2);
                 continue;
@@ -74,21 +74,21 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
 
     private async Task<RecordWindow> FetchAsync(long from, long end, int fetchBytes)
     {
-        var question = new FetchRequest
+        var fetchRequest = new FetchRequest
         {
-            IsolationLevel = (sbyte)(query.OnlyStable ? 1 : 0),
+            IsolationLevel = (sbyte)(query.IsReadCommitted ? 1 : 0),
             MaxBytes = fetchBytes,
             Topics = [new() { Topic = topic.Name, Partitions = [new() { Partition = partition, FetchOffset = from, PartitionMaxBytes = fetchBytes }] }],
         };
-        var answer = await request.Services.Calls.AskAsync<FetchResponse>(request, Leaders.Require(request, topic, partition), question, version: 12);
-        var what = $"{topic.Name}/{partition} cannot be read at offset {from}";
-        if (answer.ErrorCode != ErrorCode.None) throw ApiException.Of(answer.ErrorCode, what);
-        var fetched = answer.Responses[0].Partitions[0];
-        if (fetched.ErrorCode != ErrorCode.None) throw ApiException.Of(fetched.ErrorCode, what);
+        var response = await request.Services.Calls.QueryAsync<FetchResponse>(request, Leaders.Require(request, topic, partition), fetchRequest, version: 12);
+        var failure = $"{topic.Name}/{partition} cannot be read at offset {from}";
+        if (response.ErrorCode != ErrorCode.None) throw ApiException.Of(response.ErrorCode, failure);
+        var fetched = response.Responses[0].Partitions[0];
+        if (fetched.ErrorCode != ErrorCode.None) throw ApiException.Of(fetched.ErrorCode, failure);
 
         var window = new RecordWindow(query, partition, from, end);
         window.Scan(fetched, log.Start, request.Services.Handlers.DecompressedBytesMax);
         ScannedBytes += window.Bytes;
-        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, what, "the leader has just changed, or the fetch was throttled by a quota. Retry the request.");
+        return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, failure, "the leader has just changed, or the fetch was throttled by a quota. Retry the request.");
     }
 }

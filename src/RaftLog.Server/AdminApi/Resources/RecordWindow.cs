@@ -31,7 +31,7 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
     internal long End { get; private set; } = from;
 
     /// <summary>The timestamp of the last scanned record in query order, or null if none was scanned.</summary>
-    internal long? Frontier { get; private set; }
+    internal long? LastScannedTimestamp { get; private set; }
 
     internal long Records { get; private set; }
 
@@ -78,21 +78,21 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
             if (offset < Start || offset >= end) continue;
             var timestamp = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : unchecked(header.BaseTimestamp + record.TimestampDelta);
             Records++;
-            if (!query.IsNewestFirst || Frontier is null) Frontier = timestamp;
-            if (Matches(record)) Keep(new StoredRecord(partition, offset, timestamp, Cut(record.Key), Cut(record.Value), HeadersOf(record), record.HeadersCount));
+            if (!query.IsNewestFirst || LastScannedTimestamp is null) LastScannedTimestamp = timestamp;
+            if (Matches(record)) AddMatch(new StoredRecord(partition, offset, timestamp, Truncate(record.Key), Truncate(record.Value), HeadersOf(record), record.HeadersCount));
         }
 
         if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None)
             throw ApiException.Of(ErrorCode.CorruptMessage, $"The batch at offset {header.BaseOffset.Value} of partition {partition} cannot be read");
     }
 
-    private void Keep(StoredRecord record)
+    private void AddMatch(StoredRecord record)
     {
         Found.Enqueue(record);
         if (IsFull) End = record.Offset.Value + 1;
         if (Found.Count <= query.Limit) return;
         Start = Found.Dequeue().Offset.Value + 1;
-        Frontier = Found.Peek().Timestamp.Value;
+        LastScannedTimestamp = Found.Peek().Timestamp.Value;
     }
 
     private bool Matches(in RecordView record)
@@ -110,7 +110,7 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
     {
         if (bytes.Length < search.Length) return false;
         var folded = ArrayPool<byte>.Shared.Rent(bytes.Length);
-        RecordQuery.Fold(bytes, folded);
+        RecordQuery.ToLowerAscii(bytes, folded);
         var isFound = folded.AsSpan(0, bytes.Length).IndexOf(search) >= 0;
         ArrayPool<byte>.Shared.Return(folded);
         return isFound;
@@ -122,13 +122,13 @@ internal sealed class RecordWindow(RecordQuery query, int partition, long from, 
         foreach (var header in record.Headers)
         {
             if (headers.Count == HeadersMax) break;
-            headers.Add(new StoredHeader(Cut(header.Key), Cut(header.Value)));
+            headers.Add(new StoredHeader(Truncate(header.Key), Truncate(header.Value)));
         }
 
         return headers;
     }
 
-    private StoredBytes? Cut(NullableBytes bytes) => bytes.IsNull ? null : Cut(bytes.Span);
+    private StoredBytes? Truncate(NullableBytes bytes) => bytes.IsNull ? null : Truncate(bytes.Span);
 
-    private StoredBytes Cut(ReadOnlySpan<byte> bytes) => new(bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(), bytes.Length, bytes.Length > query.ValueBytesMax);
+    private StoredBytes Truncate(ReadOnlySpan<byte> bytes) => new(bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(), bytes.Length, bytes.Length > query.ValueBytesMax);
 }

@@ -25,17 +25,17 @@ internal static class RecordWriter
         var count = topic.Partitions.Length;
         var partition = ApiRequest.PartitionOf(topic, record.Partition ?? (key is null ? Random.Shared.Next(count) : Murmur2.PartitionOf(key, count)));
 
-        var question = new ProduceRequest
+        var produceRequest = new ProduceRequest
         {
             TransactionalId = null,
             Acks = -1,
             TimeoutMs = ClientCalls.ChangeTimeoutMs,
             TopicData = [new() { Name = topic.Name, PartitionData = [new() { Index = partition, Records = batch }] }],
         };
-        var answer = await request.Services.Calls.ChangeAsync<ProduceResponse>(
-            request.Caller, Leaders.Require(request, topic, partition), question, version: 9, ($"topic {topic.Name}", $"a record for partition {partition}"),
+        var produceResponse = await request.Services.Calls.ChangeAsync<ProduceResponse>(
+            request.Caller, Leaders.Require(request, topic, partition), produceRequest, version: 9, ($"topic {topic.Name}", $"a record for partition {partition}"),
             static response => RowOf(response).ErrorCode);
-        var row = RowOf(answer);
+        var row = RowOf(produceResponse);
         return row.ErrorCode == ErrorCode.None
             ? new RecordReceipt(partition, row.BaseOffset, row.LogAppendTimeMs >= 0 ? row.LogAppendTimeMs : timestampMs)
             : throw ApiException.Of(row.ErrorCode, $"{topic.Name}/{partition} did not acknowledge the record", row.RecordErrors.FirstOrDefault()?.BatchIndexErrorMessage ?? row.ErrorMessage);
@@ -43,11 +43,11 @@ internal static class RecordWriter
 
     private static ProduceResponse.PartitionProduceResponse RowOf(ProduceResponse response) => response.Responses[0].PartitionResponses[0];
 
-    private static byte[]? BytesOf(NewBytes? given, string what) => given switch
+    private static byte[]? BytesOf(NewBytes? given, string fieldName) => given switch
     {
         null => null,
         { Text: { } text, Base64: null } => Encoding.UTF8.GetBytes(text),
         { Text: null, Base64: { } bytes } => bytes,
-        _ => throw ApiException.Invalid($"The {what} must have either text or base64, but not both."),
+        _ => throw ApiException.Invalid($"The {fieldName} must have either text or base64, but not both."),
     };
 }

@@ -23,20 +23,20 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     private const int ItemsMax = 50;
 
     /// <summary>Extra time allowed after the observation window. It exceeds the requester's timeout.</summary>
-    private static readonly TimeSpan Overtime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(5);
 
-    /// <param name="question">The observation request.</param>
+    /// <param name="request">The observation request.</param>
     /// <param name="disk">Samples the disk usage.</param>
     /// <returns>Null if too many observations are already running.</returns>
     /// <exception cref="TimeoutException">A replica does not respond.</exception>
-    internal async Task<BrokerObservation?> WatchAsync(ObservationRequest question, Func<DiskUse> disk)
+    internal async Task<BrokerObservation?> SampleAsync(ObservationRequest request, Func<DiskUse> disk)
     {
-        var tap = new TrafficTap(question.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), question.Topic);
+        var tap = new TrafficTap(request.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), request.Topic);
         if (!services.Taps.TryOpen(tap)) return null;
         try
         {
             // A pump that hangs must not keep the tap open.
-            return await WatchAsync(question, tap, disk).WaitAsync(question.Duration + Overtime, services.Time);
+            return await SampleAsync(request, tap, disk).WaitAsync(request.Duration + GracePeriod, services.Time);
         }
         finally
         {
@@ -44,14 +44,14 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
         }
     }
 
-    private async Task<BrokerObservation> WatchAsync(ObservationRequest question, TrafficTap tap, Func<DiskUse> disk)
+    private async Task<BrokerObservation> SampleAsync(ObservationRequest request, TrafficTap tap, Func<DiskUse> disk)
     {
-        var before = Count();
+        var before = ReadCounters();
         var uncommitted = ListUncommitted(tap);
-        var watched = Task.Delay(question.Duration, services.Time);
-        var watchers = await ReplicaSampler.BeginAsync(services, question);
-        await Task.WhenAll(watched, ReplicaSampler.FindUnreadAsync(watchers, watched));
-        var after = Count();
+        var window = Task.Delay(request.Duration, services.Time);
+        var samplers = await ReplicaSampler.BeginAsync(services, request);
+        await Task.WhenAll(window, ReplicaSampler.FindUnreadAsync(samplers, window));
+        var after = ReadCounters();
         var duration = services.Time.GetElapsedTime(before.Timestamp, after.Timestamp);
         return new BrokerObservation
         {
@@ -63,31 +63,31 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
             Busy = duration > TimeSpan.Zero ? Math.Min(1, (after.Processor - before.Processor) / duration / Environment.ProcessorCount) : 0,
             CatchUpRate = services.Cluster.Configs.BrokerSettings(services.Cluster.Image).LeaderReplicationThrottledRate ?? new ReplicationOptions().CatchUpBytesPerSecond,
             Links = node.Network?.Links ?? [],
-            Certificates = [.. metrics.Certificates.Ends.Select(static end => new CertificateExpiration(end.Section, end.At))],
-            Pauses = PausesBetween(before, after),
-            Produces = new ProduceObservation(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Refusals(question, tap), Stuck(tap, uncommitted)),
-            Replicas = [.. await Task.WhenAll(watchers.Select(watcher => watcher.EndAsync(tap))), .. ListUnopened(question)],
-            Logs = await DescribeLogsAsync(question),
-            MemberChanges = question.MembersOf is { } group ? MemberChanges(LoggedId.Of(group)) : null,
+            Certificates = [.. metrics.Certificates.Expiries.Select(static end => new CertificateExpiration(end.Section, end.At))],
+            Pauses = ThrottleTimesBetween(before, after),
+            Produces = new ProduceObservation(tap.Batches, after.Handling - before.Handling, after.Answering - before.Answering, Rejections(request, tap), Stuck(tap, uncommitted)),
+            Replicas = [.. await Task.WhenAll(samplers.Select(sampler => sampler.EndAsync(tap))), .. ListUnopened(request)],
+            Logs = await DescribeLogsAsync(request),
+            MemberChanges = request.MembersOf is { } group ? MemberChanges(LoggedId.Of(group)) : null,
         };
     }
 
-    private async Task<byte[]> DescribeLogsAsync(ObservationRequest question)
+    private async Task<byte[]> DescribeLogsAsync(ObservationRequest request)
     {
-        var logs = await Task.WhenAll(question.Partitions.Select(static each => each.Id.Group).Distinct().Select(
+        var logs = await Task.WhenAll(request.Partitions.Select(static each => each.Id.Group).Distinct().Select(
             async group => (await node.Host.DescribeOpenAsync(group)).Select(found => UncleanElections.LogOf(group, found))));
-        return ReplicaLogsCodec.EncodeAnswer([.. logs.SelectMany(static each => each)]).ToArray();
+        return ReplicaLogsCodec.EncodeResponse([.. logs.SelectMany(static each => each)]).ToArray();
     }
 
     /// <summary>Lists rejected produces, with the requested partitions first.</summary>
-    private static List<ProduceRejection> Refusals(ObservationRequest question, TrafficTap tap)
+    private static List<ProduceRejection> Rejections(ObservationRequest request, TrafficTap tap)
     {
-        var asked = question.Partitions.Select(static each => each.Id.Group).ToHashSet();
-        var refusals = tap.ListRefusals().OrderByDescending(each => asked.Contains(each.Group)).ThenByDescending(static each => each.Count);
-        return [.. refusals.Take(ItemsMax).Select(static each => new ProduceRejection(PartitionId.Of(each.Group), each.Error, each.Count, each.Message))];
+        var requested = request.Partitions.Select(static each => each.Id.Group).ToHashSet();
+        var rejections = tap.ListRejections().OrderByDescending(each => requested.Contains(each.Group)).ThenByDescending(static each => each.Count);
+        return [.. rejections.Take(ItemsMax).Select(static each => new ProduceRejection(PartitionId.Of(each.Group), each.Error, each.Count, each.Message))];
     }
 
-    private static List<ClientThrottleTime> PausesBetween(Counters before, Counters after) =>
+    private static List<ClientThrottleTime> ThrottleTimesBetween(Counters before, Counters after) =>
     [
         .. after.Pauses
             .Select(each => new ClientThrottleTime(
@@ -115,8 +115,8 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
             .Select(static each => PartitionId.Of(each.Id)),
     ];
 
-    private IEnumerable<ReplicaObservation> ListUnopened(ObservationRequest question) => member.Unopened
-        .Where(each => question.Partitions.Any(asked => asked.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
+    private IEnumerable<ReplicaObservation> ListUnopened(ObservationRequest request) => member.Unopened
+        .Where(each => request.Partitions.Any(requested => requested.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
         .Select(static each => new ReplicaObservation(PartitionId.Of(each.Group), ReplicaStats.OfUnopened(each.Group)) { Detail = each.Reason });
 
     private List<MemberChange> MemberChanges(string group) =>
@@ -128,13 +128,13 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
             .Select(static each => new MemberChange(DateTimeOffset.FromUnixTimeMilliseconds(each.TimeMs), each.Text)),
     ];
 
-    private Counters Count() => new(
+    private Counters ReadCounters() => new(
         services.Time.GetTimestamp(),
         Environment.CpuUsage.TotalTime,
         Durations.Of(metrics.Storage.Syncs),
         Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Local)),
         Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Send)),
-        services.Quotas.ReadPauses());
+        services.Quotas.ReadThrottleTimes());
 
     private sealed record Counters(
         long Timestamp, TimeSpan Processor, Durations Syncs, Durations Handling, Durations Answering, Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> Pauses);

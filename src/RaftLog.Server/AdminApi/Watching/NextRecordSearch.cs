@@ -43,7 +43,7 @@ internal sealed class NextRecordSearch(Partition partition, Offset from, long no
         {
             var read = partition.ReadFromDisk(next, ReadBytes, atLeastOne: true, onlyStable: true);
             using var lease = read.Batches;
-            if (read.Status is ReadStatus.Damaged or ReadStatus.StorageError) return new NextRecord(next.Value, IsUnreadable: true);
+            if (read.Status is ReadStatus.Corrupt or ReadStatus.StorageError) return new NextRecord(next.Value, IsUnreadable: true);
             if (read.Status != ReadStatus.Ok) return null;
             if (lease is not { Batches.Count: > 0 }) return new NextRecord(Offset: null);
             var aborted = read.Partition.AbortedBetween(lease.FirstOffset, lease.EndOffset);

@@ -13,25 +13,25 @@ internal sealed class ReplicaSampler(HandlerServices services, Partition partiti
     private volatile NextRecord? _unread;
 
     /// <summary>Takes the first sample of each requested partition that is open on this broker.</summary>
-    internal static Task<ReplicaSampler[]> BeginAsync(HandlerServices services, ObservationRequest question)
+    internal static Task<ReplicaSampler[]> BeginAsync(HandlerServices services, ObservationRequest request)
     {
-        List<Task<ReplicaSampler>> watchers = [];
-        foreach (var asked in question.Partitions)
+        List<Task<ReplicaSampler>> samplers = [];
+        foreach (var requested in request.Partitions)
         {
-            if (services.Partitions.TryGet(asked.Id.Group, out var open)) watchers.Add(BeginAsync(open, asked.ReadFrom));
+            if (services.Partitions.TryGet(requested.Id.Group, out var open)) samplers.Add(BeginAsync(open, requested.ReadFrom));
         }
 
-        return Task.WhenAll(watchers);
+        return Task.WhenAll(samplers);
 
         async Task<ReplicaSampler> BeginAsync(Partition open, long? from) => new(services, open, from, await open.InspectAsync());
     }
 
     /// <summary>
-    /// Finds the group's next record in one partition at a time, until <paramref name="over"/> completes. The remaining partitions stay unknown.
+    /// Finds the group's next record in one partition at a time, until <paramref name="windowEnd"/> completes. The remaining partitions stay unknown.
     /// </summary>
-    internal static async Task FindUnreadAsync(IEnumerable<ReplicaSampler> watchers, Task over)
+    internal static async Task FindUnreadAsync(IEnumerable<ReplicaSampler> samplers, Task windowEnd)
     {
-        foreach (var watcher in watchers.TakeWhile(_ => !over.IsCompleted)) await Task.WhenAny(watcher.FindUnreadAsync(), over);
+        foreach (var sampler in samplers.TakeWhile(_ => !windowEnd.IsCompleted)) await Task.WhenAny(sampler.FindUnreadAsync(), windowEnd);
     }
 
     /// <summary>Takes the second sample.</summary>
@@ -41,7 +41,7 @@ internal sealed class ReplicaSampler(HandlerServices services, Partition partiti
         var (after, leader) = (ReplicaStats.Of(partition), partition.Status.Leader);
         return new ReplicaObservation(PartitionId.Of(partition.Id), after)
         {
-            Detail = partition.Damage?.Problem,
+            Detail = partition.Corruption?.Problem,
             Leader = leader.IsNone ? null : leader.Value,
             Terms = after.Term - _before.Term,
             Growth = Math.Max(0, after.Bytes - _before.Bytes),
@@ -50,7 +50,7 @@ internal sealed class ReplicaSampler(HandlerServices services, Partition partiti
                 [.. last.InSync.Select(static node => node.Value)],
                 partition.InSyncReplicasMin,
                 IsStalled: first.Leads && after.HighWatermark < _before.End,
-                first.IsCatchUpHeldBack || last.IsCatchUpHeldBack ? Math.Max(1, last.Moves) : null,
+                first.IsCatchUpThrottled || last.IsCatchUpThrottled ? Math.Max(1, last.Reassignments) : null,
                 after.Stable == _before.Stable && after.Stable < _before.HighWatermark ? await FindOpenTransactionAsync() : null,
                 _unread,
                 tap.ListReaders(partition.Id))

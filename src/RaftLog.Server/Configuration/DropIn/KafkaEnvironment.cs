@@ -10,7 +10,7 @@ internal sealed class KafkaEnvironment
     private const string ClusterId = "CLUSTER_ID";
 
     private readonly Dictionary<string, KafkaVariable> _byConfig = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _left = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _unused = new(StringComparer.Ordinal);
 
     /// <summary>
     /// Ignores empty variables, because compose files expand an unset <c>${NAME}</c> to an empty string. If a config has both spellings, Bitnami's
@@ -24,16 +24,16 @@ internal sealed class KafkaEnvironment
             .ThenBy(static v => v.Key, StringComparer.Ordinal);
         foreach (var (name, value) in ours)
         {
-            _left.Add(name);
-            _byConfig[ConfigOf(name)] = new KafkaVariable(new ConfigOrigin(ConfigSource.KafkaVariables, _left.Count, 0, name), value.Trim());
+            _unused.Add(name);
+            _byConfig[ConfigOf(name)] = new KafkaVariable(new ConfigOrigin(ConfigSource.KafkaVariables, _unused.Count, 0, name), value.Trim());
         }
     }
 
     /// <summary>The names of the variables that have no effect.</summary>
-    internal IReadOnlyCollection<string> Left => _left;
+    internal IReadOnlyCollection<string> Unused => _unused;
 
     /// <summary>The variables that have no effect, by the names of their configs.</summary>
-    internal IEnumerable<KeyValuePair<string, KafkaVariable>> LeftByConfig => _byConfig.Where(pair => _left.Contains(pair.Value.Origin.Text));
+    internal IEnumerable<KeyValuePair<string, KafkaVariable>> UnusedByConfig => _byConfig.Where(pair => _unused.Contains(pair.Value.Origin.Text));
 
     /// <summary>Returns the variable of the first of these configs that is set, without marking it as used.</summary>
     internal KafkaVariable? Find(params string[] configs) => configs.Select(config => _byConfig.GetValueOrDefault(config)).FirstOrDefault(static v => v is not null);
@@ -42,13 +42,13 @@ internal sealed class KafkaEnvironment
     internal KafkaVariable? Take(params string[] configs)
     {
         var variable = Find(configs);
-        if (variable is not null) _left.Remove(variable.Origin.Text);
+        if (variable is not null) _unused.Remove(variable.Origin.Text);
         return variable;
     }
 
     /// <summary>Normalizes a name to lowercase with dots, because variable names use underscores for dots, dashes and underscores alike.</summary>
-    internal static string Fold(string name) => string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
+    internal static string Normalize(string name) => string.Join('.', name.ToLowerInvariant().Split(['_', '-'], StringSplitOptions.RemoveEmptyEntries));
 
     private static string ConfigOf(string name) =>
-        Fold(name == ClusterId ? name : name[(name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? BitnamiPrefix : Prefix).Length..]);
+        Normalize(name == ClusterId ? name : name[(name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? BitnamiPrefix : Prefix).Length..]);
 }

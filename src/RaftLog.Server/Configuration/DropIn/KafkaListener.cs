@@ -15,7 +15,7 @@ internal sealed record KafkaListener(string Name, string Host, ushort Port, Conf
     internal string PortText => Port.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>The address to advertise. As in Kafka, an empty host means the machine's host name.</summary>
-    internal string Reachable => $"{(Host.Length > 0 ? Host : Dns.GetHostName())}:{PortText}";
+    internal string AdvertisedAddress => $"{(Host.Length > 0 ? Host : Dns.GetHostName())}:{PortText}";
 
     /// <summary>Parses a variable's items. Invalid items are reported and skipped.</summary>
     internal static List<KafkaListener> ListOf(KafkaVariable? variable, ConfigErrors errors)

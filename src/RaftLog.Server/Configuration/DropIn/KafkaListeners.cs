@@ -8,24 +8,24 @@ namespace RaftLog.Server.Configuration.DropIn;
 /// </summary>
 internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides overrides, RawNode tree, ConfigErrors errors, List<string> warnings)
 {
-    private const string Everywhere = "0.0.0.0";
+    private const string AnyAddress = "0.0.0.0";
 
     /// <summary>The variable that requires TLS or SASL on the controller listener, or null if none does.</summary>
-    internal ConfigOrigin? ProtectedPeers { get; private set; }
+    internal ConfigOrigin? SecuredControllerOrigin { get; private set; }
 
     /// <summary>Sets <c>cluster.listener</c>, and replaces the file's <c>listeners</c> when the variables have any.</summary>
     internal void Apply()
     {
         var ofControllers = environment.Take("controller.listener.names")?.Items() ?? ["CONTROLLER"];
         var advertised = KafkaListener.ListOf(environment.Take(BrokerConfigs.AdvertisedListeners), errors);
-        var said = environment.Take(BrokerConfigs.Listeners);
+        var configured = environment.Take(BrokerConfigs.Listeners);
 
         // Confluent's image listens on the advertised ports if no listeners are set.
-        var bound = said is null ? advertised.ConvertAll(static listener => listener with { Host = "" }) : KafkaListener.ListOf(said, errors);
-        if (errors.IsSound(""))
+        var bound = configured is null ? advertised.ConvertAll(static listener => listener with { Host = "" }) : KafkaListener.ListOf(configured, errors);
+        if (errors.IsValid(""))
         {
-            foreach (var stray in advertised.Where(a => !bound.Exists(b => b.Name == a.Name)))
-                errors.Add(stray.Origin, "", $"{stray.Name} is not one of the listeners in {said?.Origin.Text}");
+            foreach (var unknown in advertised.Where(a => !bound.Exists(b => b.Name == a.Name)))
+                errors.Add(unknown.Origin, "", $"{unknown.Name} is not one of the listeners in {configured?.Origin.Text}");
         }
 
         var byUse = bound.ToLookup(listener => ofControllers.Contains(listener.Name, StringComparer.OrdinalIgnoreCase));
@@ -38,8 +38,8 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
     {
         overrides.Apply("cluster.listener.address", AddressOf(listener), listener.Origin);
         overrides.Apply("cluster.listener.port", listener.PortText, listener.Origin);
-        if (advertised is not null) overrides.Apply("cluster.listener.advertised", advertised.Reachable, advertised.Origin);
-        if (ProtocolOf(listener) is var (protocol, origin) && SecurityOf(protocol) is not (null or ListenerSecurity.Plaintext)) ProtectedPeers = origin;
+        if (advertised is not null) overrides.Apply("cluster.listener.advertised", advertised.AdvertisedAddress, advertised.Origin);
+        if (ProtocolOf(listener) is var (protocol, origin) && SecurityOf(protocol) is not (null or ListenerSecurity.Plaintext)) SecuredControllerOrigin = origin;
     }
 
     private void Apply(string path, KafkaListener listener, KafkaListener? advertised)
@@ -47,7 +47,7 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         overrides.Apply(path + ".name", listener.Name, listener.Origin);
         overrides.Apply(path + ".address", AddressOf(listener), listener.Origin);
         overrides.Apply(path + ".port", listener.PortText, listener.Origin);
-        if ((advertised ?? listener) is { Port: > 0 } told) overrides.Apply(path + ".advertised", told.Reachable, told.Origin);
+        if ((advertised ?? listener) is { Port: > 0 } effective) overrides.Apply(path + ".advertised", effective.AdvertisedAddress, effective.Origin);
 
         var (protocol, origin) = ProtocolOf(listener);
         if (SecurityOf(protocol) is not { } security)
@@ -57,38 +57,38 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
         }
 
         overrides.Apply(path + ".security", JsonNamingPolicy.CamelCase.ConvertName(security.ToString()), origin);
-        var own = $"listener.name.{KafkaEnvironment.Fold(listener.Name)}.";
-        if (security.WantsLogins()) ApplySasl(path + ".sasl", own);
-        if (security.IsEncrypted()) ApplyTls(path + ".tls", own, security);
+        var listenerPrefix = $"listener.name.{KafkaEnvironment.Normalize(listener.Name)}.";
+        if (security.UsesSasl()) ApplySasl(path + ".sasl", listenerPrefix);
+        if (security.IsEncrypted()) ApplyTls(path + ".tls", listenerPrefix, security);
     }
 
-    private void ApplySasl(string path, string own)
+    private void ApplySasl(string path, string listenerPrefix)
     {
-        if (environment.Take(own + BrokerConfigs.SaslEnabledMechanisms, BrokerConfigs.SaslEnabledMechanisms) is { } mechanisms)
+        if (environment.Take(listenerPrefix + BrokerConfigs.SaslEnabledMechanisms, BrokerConfigs.SaslEnabledMechanisms) is { } mechanisms)
             overrides.Apply(path + ".mechanisms", mechanisms.Value, mechanisms.Origin);
-        if (Take(own, "connections.max.reauth.ms") is { Value: not "0" } lifetime) overrides.Apply(path + ".sessionLifetime", lifetime.Value, lifetime.Origin);
+        if (Take(listenerPrefix, "connections.max.reauth.ms") is { Value: not "0" } lifetime) overrides.Apply(path + ".sessionLifetime", lifetime.Value, lifetime.Origin);
     }
 
-    private void ApplyTls(string path, string own, ListenerSecurity security)
+    private void ApplyTls(string path, string listenerPrefix, ListenerSecurity security)
     {
-        if (Take(own, "ssl.enabled.protocols") is { } protocols && !KafkaProtections.AllowsTls12(protocols))
+        if (Take(listenerPrefix, "ssl.enabled.protocols") is { } protocols && !KafkaProtections.AllowsTls12(protocols))
             overrides.Apply(path + ".minVersion", "TLSv1.3", protocols.Origin);
 
         // On SASL listeners, Kafka requests client certificates only if the listener-specific config is set.
-        var clientAuth = security.WantsLogins() ? environment.Take(own + BrokerConfigs.SslClientAuth) : Take(own, BrokerConfigs.SslClientAuth);
+        var clientAuth = security.UsesSasl() ? environment.Take(listenerPrefix + BrokerConfigs.SslClientAuth) : Take(listenerPrefix, BrokerConfigs.SslClientAuth);
         if (clientAuth is null) return;
         overrides.Apply(path + ".clientAuth", ClientAuthOf(clientAuth.Value), clientAuth.Origin);
-        if (ClientAuthOf(clientAuth.Value) != "none" && Take(own, "ssl.principal.mapping.rules") is { } rules)
+        if (ClientAuthOf(clientAuth.Value) != "none" && Take(listenerPrefix, "ssl.principal.mapping.rules") is { } rules)
             overrides.Apply(path + ".principalRules", rules.Value, rules.Origin);
     }
 
     /// <summary>
     /// Returns the listener-specific variable, or else the general variable. An overridden general variable is not reported as ignored.
     /// </summary>
-    private KafkaVariable? Take(string own, string config)
+    private KafkaVariable? Take(string listenerPrefix, string config)
     {
         var general = environment.Take(config);
-        return environment.Take(own + config) ?? general;
+        return environment.Take(listenerPrefix + config) ?? general;
     }
 
     /// <summary>
@@ -96,10 +96,10 @@ internal sealed class KafkaListeners(KafkaEnvironment environment, Overrides ove
     /// </summary>
     private string AddressOf(KafkaListener listener)
     {
-        if (listener.Host.Length == 0) return Everywhere;
+        if (listener.Host.Length == 0) return AnyAddress;
         if (HostAddress.TryParseIp(listener.Host, out _)) return listener.Host.Trim('[', ']');
-        warnings.Add($"{listener.Origin.Text}: {listener.Name} listens on {Everywhere}, because '{listener.Host}' is a host name; use an IP address to bind one interface");
-        return Everywhere;
+        warnings.Add($"{listener.Origin.Text}: {listener.Name} listens on {AnyAddress}, because '{listener.Host}' is a host name; use an IP address to bind one interface");
+        return AnyAddress;
     }
 
     /// <summary>Returns the security protocol. For a listener missing from the map, its name is the protocol.</summary>

@@ -28,10 +28,10 @@ internal static class KafkaProtections
 
     internal static void AddErrors(KafkaEnvironment environment, BrokerOptions options, ConfigErrors errors)
     {
-        foreach (var (config, variable) in environment.LeftByConfig)
+        foreach (var (config, variable) in environment.UnusedByConfig)
         {
             // Configs for the controller listener are validated together with cluster.listener.
-            var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Fold(listener.Name)}.").Append("");
+            var own = options.Listeners.Select(static listener => $"{ListenerPrefix}{KafkaEnvironment.Normalize(listener.Name)}.").Append("");
             if (Array.Find(All, protection => own.Any(prefix => KafkaNameOf(config) == prefix + protection.Config)) is not { } found) continue;
             if (found.Applies?.Invoke(options, variable) ?? true)
                 errors.Add(variable.Origin, "", $"is a security setting or limit that this broker cannot apply; remove it: {found.Advice}");
@@ -60,7 +60,7 @@ internal static class KafkaProtections
     private static bool MapsNoPrincipal(ListenerOptions listener) =>
         listener is { Security: ListenerSecurity.Tls, Tls: { ClientAuth: not TlsClientAuth.None, PrincipalRules: null } };
 
-    private static bool HasEndlessSessions(ListenerOptions listener) => listener.Security.WantsLogins() && listener.Sasl.SessionLifetime is null;
+    private static bool HasEndlessSessions(ListenerOptions listener) => listener.Security.UsesSasl() && listener.Sasl.SessionLifetime is null;
 
     /// <param name="Config">The Kafka config name.</param>
     /// <param name="Advice">The closest RaftLog equivalent.</param>

@@ -19,7 +19,7 @@ internal sealed class KafkaVariables
     private const string Voters = "KAFKA_CONTROLLER_QUORUM_VOTERS";
 
     /// <summary>Keys that take a Kafka config's value unchanged. If several of a key's configs are set, the first wins.</summary>
-    private static readonly (string Key, string[] Configs)[] Alike =
+    private static readonly (string Key, string[] Configs)[] DirectMappings =
     [
         ("node.id", [BrokerConfigs.NodeId, BrokerConfigs.BrokerId]),
         ("node.rack", [BrokerConfigs.BrokerRack]),
@@ -53,24 +53,24 @@ internal sealed class KafkaVariables
         if (!IsSwitchedOn(variables, errors)) return null;
         var source = new KafkaVariables(new KafkaEnvironment(variables), keys, tree, errors);
         source._listeners.Apply();
-        foreach (var (key, configs) in Alike) source.Set(key, configs);
+        foreach (var (key, configs) in DirectMappings) source.Set(key, configs);
         foreach (var section in keys.OfType<KafkaConfigsKey>()) source.ApplyConfigs(section);
         source.ApplyDataDir();
         source.ApplyClusterId();
         source.ApplyRoles();
-        source.ApplyPermissions();
+        source.ApplyAuthorization();
         return source;
     }
 
     /// <summary>Reports requirements in the variables that the final options do not meet. Call this after all sources are read.</summary>
     /// <returns>The warnings.</returns>
-    internal IReadOnlyList<string> Judge(BrokerOptions options)
+    internal IReadOnlyList<string> Validate(BrokerOptions options)
     {
-        if (options.Cluster.Seeds.Count == 0 && _errors.IsSound("cluster.seeds")) JudgeLoneliness(options);
-        if (_listeners.ProtectedPeers is { } origin && !PeerListener.IsAlone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
+        if (options.Cluster.Seeds.Count == 0 && _errors.IsValid("cluster.seeds")) ValidateStandalone(options);
+        if (_listeners.SecuredControllerOrigin is { } origin && !PeerListener.IsStandalone(options) && options.Cluster.SecretFile is null && !options.Cluster.Listener.Tls.IsOn)
             _errors.Add(origin, "", "secures the controller listener; RaftLog needs cluster.listener.tls or cluster.secretFile for that: set one");
         KafkaProtections.AddErrors(_environment, options, _errors);
-        if (_environment.Left.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Left)}");
+        if (_environment.Unused.Count > 0) _warnings.Add($"these variables are ignored: {string.Join(", ", _environment.Unused)}");
         return _warnings;
     }
 
@@ -137,7 +137,7 @@ internal sealed class KafkaVariables
     }
 
     /// <summary>Enables ACLs for any authorizer class, so that a broker meant to enforce authorization never allows all clients.</summary>
-    private void ApplyPermissions()
+    private void ApplyAuthorization()
     {
         if (_environment.Take(BrokerConfigs.AuthorizerClassName) is not { } authorizer) return;
         _overrides.Apply("security.authorizer", "acl", authorizer.Origin);
@@ -146,16 +146,16 @@ internal sealed class KafkaVariables
     }
 
     /// <summary>Detects unsupported discovery settings. Each broker would otherwise form a separate cluster, and clients would not notice.</summary>
-    private void JudgeLoneliness(BrokerOptions options)
+    private void ValidateStandalone(BrokerOptions options)
     {
-        if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } meeting) return;
+        if (_environment.Take("zookeeper.connect", "controller.quorum.bootstrap.servers") is not { } discovery) return;
         var problem = $"brokers discover each other only through {Voters}, such as 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
         var factors = options.TopicDefaults.Concat(options.Groups).Concat(options.Transactions)
             .Where(static config => config.Key.EndsWith("replication.factor", StringComparison.Ordinal)).ToList();
 
         // A three-broker setup may omit the replication factor, since Kafka defaults to 3. A broker id above 1 reveals such a setup.
-        if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(meeting.Origin, "", problem);
-        else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(meeting.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
-        else _warnings.Add($"{meeting.Origin.Text}: this broker is standalone; {problem}");
+        if (factors.Exists(static factor => factor.Value != "1")) _errors.Add(discovery.Origin, "", problem);
+        else if (factors.Count == 0 && options.Node.Id > 1) _errors.Add(discovery.Origin, "", $"{problem}; if broker {options.Node.Id} is the only one, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1");
+        else _warnings.Add($"{discovery.Origin.Text}: this broker is standalone; {problem}");
     }
 }

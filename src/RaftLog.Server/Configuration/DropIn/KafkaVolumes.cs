@@ -17,7 +17,7 @@ internal sealed class KafkaVolumes(string root = "")
     private const string ImageDataDir = $"{ImageVolume}/data";
 
     /// <summary>The usual mount points, each with the folder in it that the RaftLog image's user owns.</summary>
-    private static readonly (string Mount, string Folder)[] Usual =
+    private static readonly (string Mount, string Folder)[] KnownMounts =
     [
         ("/var/lib/kafka/data", "/var/lib/kafka/data"),
         ("/var/lib/kafka", "/var/lib/kafka/data"),
@@ -27,44 +27,44 @@ internal sealed class KafkaVolumes(string root = "")
     ];
 
     /// <summary>Adds errors and warnings about the data directory's location. It writes nothing to disk.</summary>
-    internal BrokerConfiguration Judge(BrokerConfiguration configuration)
+    internal BrokerConfiguration Validate(BrokerConfiguration configuration)
     {
         var dataDir = configuration.Options.Node.DataDir;
         var (isNew, isChosen) = (!Has(dataDir, DataDirectory.MetaPath), dataDir != ImageDataDir);
         var own = isChosen ? dataDir : ImageVolume;
-        if (isNew && HasDataOfKafka(own)) return Refused(Foreign(own));
+        if (isNew && HasKafkaData(own)) return WithError(KafkaDataError(own));
         var mounts = ReadMounts();
         if (isChosen)
         {
             var isInVolume = mounts.Any(each => $"{Path.GetFullPath(dataDir)}/".StartsWith($"{each}/", StringComparison.Ordinal));
             return mounts.Contains(ImageVolume) && !isInVolume && !configuration.Options.Node.IsInMemory
-                ? Warned($"the data in {dataDir} is not on a volume, and is deleted with the container; unset KAFKA_LOG_DIRS or {Key} to store it in the volume at {ImageVolume}")
+                ? WithWarning($"the data in {dataDir} is not on a volume, and is deleted with the container; unset KAFKA_LOG_DIRS or {Key} to store it in the volume at {ImageVolume}")
                 : configuration;
         }
 
-        if (Array.Find(Usual, usual => mounts.Contains(usual.Mount)) is not ({ } mount, var folder)) return configuration;
+        if (Array.Find(KnownMounts, usual => mounts.Contains(usual.Mount)) is not ({ } mount, var folder)) return configuration;
         if (isNew)
         {
-            return Refused(HasDataOfKafka(folder)
-                ? Foreign(folder)
+            return WithError(HasKafkaData(folder)
+                ? KafkaDataError(folder)
                 : $"a volume is mounted at {mount}, but the data would go to {dataDir} instead; set KAFKA_LOG_DIRS={folder} to use that volume, or remove the mount");
         }
 
-        return Warned($"the volume at {mount} is not used: the data is in {dataDir}, and outlives the container only if a named volume is mounted at {ImageVolume}");
+        return WithWarning($"the volume at {mount} is not used: the data is in {dataDir}, and outlives the container only if a named volume is mounted at {ImageVolume}");
 
-        BrokerConfiguration Warned(string warning) => configuration with { Warnings = [.. configuration.Warnings, warning] };
+        BrokerConfiguration WithWarning(string warning) => configuration with { Warnings = [.. configuration.Warnings, warning] };
 
-        BrokerConfiguration Refused(string problem) => configuration with { Errors = [.. configuration.Errors, new ConfigError(null, Key, problem)] };
+        BrokerConfiguration WithError(string problem) => configuration with { Errors = [.. configuration.Errors, new ConfigError(null, Key, problem)] };
     }
 
-    private static string Foreign(string folder) =>
+    private static string KafkaDataError(string folder) =>
         $"{folder} contains Apache Kafka data, which this broker cannot read and does not modify; mount a new volume at {ImageVolume} in its place, "
         + "without KAFKA_LOG_DIRS, and copy the records from a running Kafka with 'raftlog topic copy'";
 
     /// <summary>
     /// Detects Kafka data, which Bitnami keeps one folder deeper. RaftLog also has meta.properties, so its other files must be absent.
     /// </summary>
-    private bool HasDataOfKafka(string folder) => Array.Exists(
+    private bool HasKafkaData(string folder) => Array.Exists(
         [folder, $"{folder}/data"], each => Has(each, MetaProperties.FileName) && !Has(each, DataDirectory.MetaPath) && !Has(each, StateJournal.Path));
 
     private bool Has(string folder, string file) => File.Exists($"{root}{folder}/{file}");

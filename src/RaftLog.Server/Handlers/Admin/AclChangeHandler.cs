@@ -16,18 +16,18 @@ internal abstract class AclChangeHandler<TRequest, TResponse>(IAuthorizer author
     private const string NoAuthorizer = "No Authorizer is configured.";
 
     /// <inheritdoc/>
-    protected sealed override async Task<TResponse> AnswerAsync(RequestContext context, TRequest request)
+    protected sealed override async Task<TResponse> ProcessAsync(RequestContext context, TRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (authorizer.HasRules) return await ChangeAsync(context, request);
-        context.Note(ErrorCode.SecurityDisabled);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (authorizer.HasAcls) return await ChangeAsync(context, request);
+        context.RecordError(ErrorCode.SecurityDisabled);
         return ResponseOf(request, ErrorCode.SecurityDisabled, NoAuthorizer);
     }
 
     /// <inheritdoc/>
-    protected sealed override TResponse Refuse(RequestContext context, TRequest request, ErrorCode error)
+    protected sealed override TResponse BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return ResponseOf(request, error, KafkaErrorMessages.Of(error));
     }
 

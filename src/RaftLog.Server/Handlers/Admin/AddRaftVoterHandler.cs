@@ -21,27 +21,27 @@ internal sealed class AddRaftVoterHandler(
     : AsyncRequestHandler<AddRaftVoterRequest, AddRaftVoterResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AddRaftVoterResponse> AnswerAsync(RequestContext context, AddRaftVoterRequest request)
+    protected override async Task<AddRaftVoterResponse> ProcessAsync(RequestContext context, AddRaftVoterRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (voters.CheckCluster(request.ClusterId) is { } wrong) return Answer(context, ErrorCode.InconsistentClusterId, wrong);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (voters.CheckCluster(request.ClusterId) is { } mismatch) return ResponseOf(context, ErrorCode.InconsistentClusterId, mismatch);
         var node = new NodeId(request.VoterId);
         if (node.IsNone || request.VoterDirectoryId == Guid.Empty)
-            return Answer(context, ErrorCode.InvalidRequest, "Add voter request didn't include a valid voter");
-        var voted = voters.Votes(node, request.VoterDirectoryId);
+            return ResponseOf(context, ErrorCode.InvalidRequest, "Add voter request didn't include a valid voter");
+        var wasVoter = voters.IsCurrentVoter(node, request.VoterDirectoryId);
         var result = await writer.DecideAsync(machine => voters.Add(machine, node, request.VoterDirectoryId), request.TimeoutMs);
-        if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
+        if (!MetadataVoters.IsDecided(result, wasVoter)) return ResponseOf(context, result.Error, result.Message);
         if (context.Version == 0 || request.AckWhenCommitted) await voters.WaitUntilAsync(node, votes: true, ControllerTimeouts.Of(request));
-        return Answer(context, ErrorCode.None, null);
+        return ResponseOf(context, ErrorCode.None, null);
     }
 
     /// <inheritdoc/>
-    protected override AddRaftVoterResponse Refuse(RequestContext context, AddRaftVoterRequest request, ErrorCode error) =>
-        Answer(context, error, KafkaErrorMessages.Of(error));
+    protected override AddRaftVoterResponse BuildErrorResponse(RequestContext context, AddRaftVoterRequest request, ErrorCode error) =>
+        ResponseOf(context, error, KafkaErrorMessages.Of(error));
 
-    private static AddRaftVoterResponse Answer(RequestContext context, ErrorCode error, string? message)
+    private static AddRaftVoterResponse ResponseOf(RequestContext context, ErrorCode error, string? message)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new AddRaftVoterResponse { ErrorCode = error, ErrorMessage = message };
     }
 }

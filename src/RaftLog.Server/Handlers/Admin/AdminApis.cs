@@ -28,8 +28,8 @@ internal static class AdminApis
             Controlled(ApiKey.DeleteTopics, new DeleteTopicsHandler(authorizer, cluster, writer, topicLog, services.Quotas, logger), OnCluster(Delete), OnTopic(Delete), OnTopic(Describe)),
             Exclusive(ApiKey.DeleteRecords, new DeleteRecordsHandler(authorizer, cluster, services.Partitions, services.Blocking, time, logger), OnTopic(Delete)),
             Concurrent(ApiKey.DescribeAcls, new DescribeAclsHandler(authorizer, cluster), OnCluster(Describe)),
-            Exclusive(ApiKey.CreateAcls, OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel), OnCluster(Alter)),
-            Exclusive(ApiKey.DeleteAcls, OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel), OnCluster(Alter)),
+            Exclusive(ApiKey.CreateAcls, OnController(new CreateAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel), OnCluster(Alter)),
+            Exclusive(ApiKey.DeleteAcls, OnController(new DeleteAclsHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel), OnCluster(Alter)),
             Concurrent(ApiKey.DescribeConfigs, new DescribeConfigsHandler(authorizer, cluster), OnConfigs(DescribeConfigs)),
             Controlled(ApiKey.AlterConfigs, new AlterConfigsHandler(authorizer, writer, topicLog, logger), OnConfigs(AlterConfigs)),
             Concurrent(ApiKey.AlterReplicaLogDirs, new AlterReplicaLogDirsHandler(authorizer, cluster, services.Partitions, services.LogDirectories), OnCluster(Alter)),
@@ -42,7 +42,7 @@ internal static class AdminApis
             Concurrent(ApiKey.DescribeClientQuotas, new DescribeClientQuotasHandler(authorizer, cluster), OnCluster(DescribeConfigs)),
             Exclusive(
                 ApiKey.AlterClientQuotas,
-                OnController(new AlterClientQuotasHandler(authorizer, writer, logger), ClusterFeatures.AccessLevel),
+                OnController(new AlterClientQuotasHandler(authorizer, writer, logger), ClusterFeatures.AclsLevel),
                 OnCluster(AlterConfigs)),
             Concurrent(ApiKey.DescribeUserScramCredentials, new DescribeUserScramCredentialsHandler(authorizer, cluster), OnCluster(Describe)),
             Exclusive(

@@ -18,9 +18,9 @@ internal sealed class AlterClientQuotasHandler(IAuthorizer authorizer, MetadataW
     : AsyncRequestHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AlterClientQuotasResponse> AnswerAsync(RequestContext context, AlterClientQuotasRequest request)
+    protected override async Task<AlterClientQuotasResponse> ProcessAsync(RequestContext context, AlterClientQuotasRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.AlterConfigs)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.AlterConfigs)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var response = new AlterClientQuotasResponse();
         var alterations = new List<QuotaAlteration>();
         foreach (var entry in request.Entries)
@@ -32,14 +32,14 @@ internal sealed class AlterClientQuotasHandler(IAuthorizer authorizer, MetadataW
 
         var results = await writer.DecideAsync(machine => machine.DecideAlterQuotas([.. alterations], request.ValidateOnly), ControllerTimeouts.DefaultMs);
         response.Entries.AddRange(results.Select(static result => RowOf(QuotaEntities.PartsOf(result.Entity), result.Error, result.Message)));
-        foreach (var row in response.Entries) context.Note(row.ErrorCode);
+        foreach (var row in response.Entries) context.RecordError(row.ErrorCode);
         return response;
     }
 
     /// <inheritdoc/>
-    protected override AlterClientQuotasResponse Refuse(RequestContext context, AlterClientQuotasRequest request, ErrorCode error)
+    protected override AlterClientQuotasResponse BuildErrorResponse(RequestContext context, AlterClientQuotasRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new AlterClientQuotasResponse { Entries = [.. request.Entries.Select(entry => RowOf(PartsOf(entry), error, KafkaErrorMessages.Of(error)))] };
     }
 

@@ -18,10 +18,10 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
     : AsyncRequestHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AlterPartitionReassignmentsResponse> AnswerAsync(
+    protected override async Task<AlterPartitionReassignmentsResponse> ProcessAsync(
         RequestContext context, AlterPartitionReassignmentsRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<PartitionReassignment> rows =
         [
             .. request.Topics.SelectMany(static topic => topic.Partitions.Select(
@@ -33,12 +33,12 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
         var next = 0;
         foreach (var topic in request.Topics)
         {
-            var answer = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
+            var topicResponse = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
             foreach (var _ in topic.Partitions)
             {
                 var result = results[next++];
-                context.Note(result.Error);
-                answer.Partitions.Add(new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
+                context.RecordError(result.Error);
+                topicResponse.Partitions.Add(new AlterPartitionReassignmentsResponse.ReassignablePartitionResponse
                 {
                     PartitionIndex = result.Partition,
                     ErrorCode = result.Error,
@@ -46,17 +46,17 @@ internal sealed class AlterPartitionReassignmentsHandler(IAuthorizer authorizer,
                 });
             }
 
-            response.Responses.Add(answer);
+            response.Responses.Add(topicResponse);
         }
 
         return response;
     }
 
     /// <inheritdoc/>
-    protected override AlterPartitionReassignmentsResponse Refuse(
+    protected override AlterPartitionReassignmentsResponse BuildErrorResponse(
         RequestContext context, AlterPartitionReassignmentsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new AlterPartitionReassignmentsResponse
         {
             AllowReplicationFactorChange = request.AllowReplicationFactorChange,

@@ -19,13 +19,13 @@ internal sealed class AlterReplicaLogDirsHandler(
     : SyncRequestHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
 {
     /// <inheritdoc/>
-    protected override AlterReplicaLogDirsResponse Answer(RequestContext context, AlterReplicaLogDirsRequest request) =>
+    protected override AlterReplicaLogDirsResponse Process(RequestContext context, AlterReplicaLogDirsRequest request) =>
         authorizer.AllowsCluster(context, AclOperation.Alter)
             ? Build(context, request, ErrorOf)
-            : Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+            : BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
     /// <inheritdoc/>
-    protected override AlterReplicaLogDirsResponse Refuse(RequestContext context, AlterReplicaLogDirsRequest request, ErrorCode error) =>
+    protected override AlterReplicaLogDirsResponse BuildErrorResponse(RequestContext context, AlterReplicaLogDirsRequest request, ErrorCode error) =>
         Build(context, request, (_, _, _) => error);
 
     private static AlterReplicaLogDirsResponse Build(
@@ -40,7 +40,7 @@ internal sealed class AlterReplicaLogDirsHandler(
                 foreach (var partition in topic.Partitions)
                 {
                     var error = errorOf(directory.Path, topic.Name, partition);
-                    if (error != ErrorCode.None) context.Note(error);
+                    if (error != ErrorCode.None) context.RecordError(error);
                     rows.Partitions.Add(new() { PartitionIndex = partition, ErrorCode = error });
                 }
 

@@ -19,9 +19,9 @@ internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, M
     : AsyncRequestHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AlterUserScramCredentialsResponse> AnswerAsync(RequestContext context, AlterUserScramCredentialsRequest request)
+    protected override async Task<AlterUserScramCredentialsResponse> ProcessAsync(RequestContext context, AlterUserScramCredentialsRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         ImmutableArray<ScramAlteration> alterations =
         [
             .. request.Deletions.Select(static row => new ScramAlteration(row.Name, (ScramMechanism)row.Mechanism, null)),
@@ -30,16 +30,16 @@ internal sealed class AlterUserScramCredentialsHandler(IAuthorizer authorizer, M
         var results = await writer.DecideAsync(machine => machine.DecideAlterScramCredentials(alterations), ControllerTimeouts.DefaultMs);
         var rows = results.Select(result =>
         {
-            context.Note(result.Error);
+            context.RecordError(result.Error);
             return RowOf(result.User, result.Error, result.Message);
         });
         return new AlterUserScramCredentialsResponse { Results = [.. rows] };
     }
 
     /// <inheritdoc/>
-    protected override AlterUserScramCredentialsResponse Refuse(RequestContext context, AlterUserScramCredentialsRequest request, ErrorCode error)
+    protected override AlterUserScramCredentialsResponse BuildErrorResponse(RequestContext context, AlterUserScramCredentialsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         var users = request.Deletions.Select(static row => row.Name).Concat(request.Upsertions.Select(static row => row.Name));
         return new AlterUserScramCredentialsResponse { Results = [.. users.Distinct().Select(user => RowOf(user, error, KafkaErrorMessages.Of(error)))] };
     }

@@ -11,12 +11,12 @@ internal static class ConfigAccess
     /// <summary>Checks topic and group configs against that topic's or group's ACLs, and all other configs against the cluster's.</summary>
     internal static ErrorCode Check(IAuthorizer authorizer, RequestContext context, ConfigResource resource, AclOperation operation)
     {
-        var (kind, name, refusal) = resource.Type switch
+        var (kind, name, rejection) = resource.Type switch
         {
             ConfigResourceType.Topic => (AclResource.Topic, resource.Name, ErrorCode.TopicAuthorizationFailed),
             ConfigResourceType.Group => (AclResource.Group, resource.Name, ErrorCode.GroupAuthorizationFailed),
             _ => (AclResource.Cluster, IAuthorizer.ClusterName, ErrorCode.ClusterAuthorizationFailed),
         };
-        return authorizer.Allows(context, operation, kind, name) ? ErrorCode.None : refusal;
+        return authorizer.Allows(context, operation, kind, name) ? ErrorCode.None : rejection;
     }
 }

@@ -24,35 +24,35 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     where TResponse : class, IKafkaMessage<TResponse>
 {
     /// <inheritdoc/>
-    protected sealed override async Task<TResponse> AnswerAsync(RequestContext context, TRequest request)
+    protected sealed override async Task<TResponse> ProcessAsync(RequestContext context, TRequest request)
     {
         var changes = ChangesOf(request).ToList();
-        var refusals = new Dictionary<ConfigResource, ErrorCode>();
+        var rejections = new Dictionary<ConfigResource, ErrorCode>();
         foreach (var (resource, _) in changes)
         {
             var error = ConfigAccess.Check(authorizer, context, resource, AclOperation.AlterConfigs);
-            if (error != ErrorCode.None) refusals[resource] = error;
+            if (error != ErrorCode.None) rejections[resource] = error;
         }
 
         ImmutableArray<TChange> allowed =
-            [.. changes.Where(change => !refusals.ContainsKey(change.Resource)).Select(static change => change.Change)];
-        var results = allowed.IsEmpty ? [] : await writer.DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, Tell);
+            [.. changes.Where(change => !rejections.ContainsKey(change.Resource)).Select(static change => change.Change)];
+        var results = allowed.IsEmpty ? [] : await writer.DecideAsync(machine => Decide(machine, request, allowed), ControllerTimeouts.DefaultMs, LogChanges);
         var byResource = results.ToDictionary(static result => result.Resource);
 
-        List<AlterConfigsResult> answers = [];
+        List<AlterConfigsResult> responses = [];
         foreach (var resource in changes.Select(static change => change.Resource).Distinct())
         {
-            var answer = byResource.GetValueOrDefault(resource) ?? Refused(resource, refusals[resource]);
-            context.Note(answer.Error);
-            answers.Add(answer);
+            var response = byResource.GetValueOrDefault(resource) ?? Rejected(resource, rejections[resource]);
+            context.RecordError(response.Error);
+            responses.Add(response);
         }
 
-        return ResponseOf(answers);
+        return ResponseOf(responses);
     }
 
     /// <inheritdoc/>
-    protected sealed override TResponse Refuse(RequestContext context, TRequest request, ErrorCode error) =>
-        ResponseOf(ChangesOf(request).Select(static change => change.Resource).Distinct().Select(resource => Refused(resource, error)));
+    protected sealed override TResponse BuildErrorResponse(RequestContext context, TRequest request, ErrorCode error) =>
+        ResponseOf(ChangesOf(request).Select(static change => change.Resource).Distinct().Select(resource => Rejected(resource, error)));
 
     /// <summary>Returns the change for each resource, in request order.</summary>
     protected abstract IEnumerable<(ConfigResource Resource, TChange Change)> ChangesOf(TRequest request);
@@ -64,7 +64,7 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
     /// <summary>Builds the response from the results.</summary>
     protected abstract TResponse ResponseOf(IEnumerable<AlterConfigsResult> results);
 
-    private void Tell(MetadataImage before, MetadataImage after, ImmutableArray<AlterConfigsResult> altered)
+    private void LogChanges(MetadataImage before, MetadataImage after, ImmutableArray<AlterConfigsResult> altered)
     {
         foreach (var (resource, error, _) in altered)
         {
@@ -72,5 +72,5 @@ internal abstract class ConfigChangeHandler<TRequest, TResponse, TChange>(
         }
     }
 
-    private static AlterConfigsResult Refused(ConfigResource resource, ErrorCode error) => new(resource, error, KafkaErrorMessages.Of(error));
+    private static AlterConfigsResult Rejected(ConfigResource resource, ErrorCode error) => new(resource, error, KafkaErrorMessages.Of(error));
 }

@@ -64,9 +64,9 @@ internal sealed class CorruptPrefixCheck(Partition partition, Offset before, IBl
         using var lease = read.Batches;
         if (read.Status == ReadStatus.NotInMemory) return ErrorCode.None;
         if (read.Status is ReadStatus.NotLeader or ReadStatus.NotYetServing) return ErrorCode.NotLeaderOrFollower;
-        if (read.EndOfDamage > _next && (!isPrefix || _ranges.Any(range => range.FirstOffset < read.EndOfDamage && read.EndOfDamage <= range.EndOffset)))
+        if (read.CorruptRangeEnd > _next && (!isPrefix || _ranges.Any(range => range.FirstOffset < read.CorruptRangeEnd && read.CorruptRangeEnd <= range.EndOffset)))
         {
-            _next = read.EndOfDamage;
+            _next = read.CorruptRangeEnd;
             return ErrorCode.None;
         }
 

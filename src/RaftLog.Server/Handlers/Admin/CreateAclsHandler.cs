@@ -21,9 +21,9 @@ internal sealed class CreateAclsHandler(IAuthorizer authorizer, MetadataWriter w
     {
         ImmutableArray<StandardAcl> rules = [.. request.Creations.Select(AccessRuleMapping.RuleOf)];
         var response = new CreateAclsResponse();
-        foreach (var result in await writer.DecideAsync(machine => machine.DecideCreateRules(rules), ControllerTimeouts.DefaultMs))
+        foreach (var result in await writer.DecideAsync(machine => machine.DecideCreateAcls(rules), ControllerTimeouts.DefaultMs))
         {
-            context.Note(result.Error);
+            context.RecordError(result.Error);
             response.Results.Add(new CreateAclsResponse.AclCreationResult { ErrorCode = result.Error, ErrorMessage = result.Message });
         }
 

@@ -23,19 +23,19 @@ internal sealed class CreatePartitionsHandler(
     private const short StrictQuotaFromVersion = 3;
 
     /// <inheritdoc/>
-    protected override async Task<CreatePartitionsResponse> AnswerAsync(RequestContext context, CreatePartitionsRequest request)
+    protected override async Task<CreatePartitionsResponse> ProcessAsync(RequestContext context, CreatePartitionsRequest request)
     {
-        var isRefused = request.Topics.Where(topic => !authorizer.AllowsTopic(context, AclOperation.Alter, topic.Name))
+        var unauthorized = request.Topics.Where(topic => !authorizer.AllowsTopic(context, AclOperation.Alter, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
         var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
-        ImmutableArray<NewPartitionsSpec> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(GrowthOf)];
+        ImmutableArray<NewPartitionsSpec> topics = [.. request.Topics.Where(topic => !unauthorized.Contains(topic.Name)).Select(SpecOf)];
         var results = topics.IsEmpty
             ? []
-            : await writer.GrowAsync(
+            : await writer.DecideAndAwaitLeadersAsync(
                 topics.Select(static topic => topic.Topic),
-                machine => machine.DecideCreatePartitions(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Veto),
+                machine => machine.DecideCreatePartitions(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Charge),
                 request.TimeoutMs,
-                (before, after, grown) => Tell(context, before, after, request.ValidateOnly ? [] : grown));
+                (before, after, grown) => LogChanges(context, before, after, request.ValidateOnly ? [] : grown));
         var byName = results.ToDictionary(static result => result.Topic, StringComparer.Ordinal);
 
         var response = new CreatePartitionsResponse { ThrottleTimeMs = quota.ThrottleTimeMs };
@@ -44,7 +44,7 @@ internal sealed class CreatePartitionsHandler(
             var row = byName.TryGetValue(name, out var result)
                 ? Row(name, result.Error, result.Message)
                 : Row(name, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
-            context.Note(row.ErrorCode);
+            context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
 
@@ -52,7 +52,7 @@ internal sealed class CreatePartitionsHandler(
     }
 
     /// <inheritdoc/>
-    protected override CreatePartitionsResponse Refuse(RequestContext context, CreatePartitionsRequest request, ErrorCode error)
+    protected override CreatePartitionsResponse BuildErrorResponse(RequestContext context, CreatePartitionsRequest request, ErrorCode error)
     {
         var response = new CreatePartitionsResponse();
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
@@ -60,15 +60,15 @@ internal sealed class CreatePartitionsHandler(
         return response;
     }
 
-    private void Tell(RequestContext context, MetadataImage before, MetadataImage after, ImmutableArray<CreatePartitionsResult> grown)
+    private void LogChanges(RequestContext context, MetadataImage before, MetadataImage after, ImmutableArray<CreatePartitionsResult> grown)
     {
-        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Grown(before, after, topic.Topic, TopicChangeLogger.NameOf(context));
+        foreach (var topic in grown.Where(static topic => topic.Error == ErrorCode.None)) topicLog.PartitionsAdded(before, after, topic.Topic, TopicChangeLogger.NameOf(context));
     }
 
     private static CreatePartitionsResponse.CreatePartitionsTopicResult Row(string name, ErrorCode error, string? message) =>
         new() { Name = name, ErrorCode = error, ErrorMessage = message };
 
-    private static NewPartitionsSpec GrowthOf(CreatePartitionsRequest.CreatePartitionsTopic topic) => new()
+    private static NewPartitionsSpec SpecOf(CreatePartitionsRequest.CreatePartitionsTopic topic) => new()
     {
         Topic = topic.Name,
         Count = topic.Count,

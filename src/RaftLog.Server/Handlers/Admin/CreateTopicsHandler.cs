@@ -28,29 +28,29 @@ internal sealed class CreateTopicsHandler(
     private const short StrictQuotaFromVersion = 6;
 
     /// <inheritdoc/>
-    protected override async Task<CreateTopicsResponse> AnswerAsync(RequestContext context, CreateTopicsRequest request)
+    protected override async Task<CreateTopicsResponse> ProcessAsync(RequestContext context, CreateTopicsRequest request)
     {
-        var mayCreateAny = authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.AskForOther);
-        var isRefused = request.Topics.Where(topic => !mayCreateAny && !authorizer.AllowsTopic(context, AclOperation.Create, topic.Name))
+        var mayCreateAny = authorizer.AllowsCluster(context, AclOperation.Create, OnDenial.TryAlternative);
+        var unauthorized = request.Topics.Where(topic => !mayCreateAny && !authorizer.AllowsTopic(context, AclOperation.Create, topic.Name))
             .Select(static topic => topic.Name).ToHashSet(StringComparer.Ordinal);
         var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
-        ImmutableArray<NewTopic> topics = [.. request.Topics.Where(topic => !isRefused.Contains(topic.Name)).Select(NewTopicOf)];
+        ImmutableArray<NewTopic> topics = [.. request.Topics.Where(topic => !unauthorized.Contains(topic.Name)).Select(NewTopicOf)];
         var results = topics.IsEmpty
             ? []
-            : await writer.GrowAsync(
+            : await writer.DecideAndAwaitLeadersAsync(
                 topics.Select(static topic => topic.Name),
-                machine => machine.DecideCreateTopics(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Veto),
+                machine => machine.DecideCreateTopics(topics, request.ValidateOnly, request.ValidateOnly ? null : quota.Charge),
                 request.TimeoutMs,
-                (_, image, created) => Tell(context, image, request.ValidateOnly ? [] : created));
+                (_, image, created) => LogCreations(context, image, request.ValidateOnly ? [] : created));
         var byName = results.ToDictionary(static result => result.Name, StringComparer.Ordinal);
 
         var response = new CreateTopicsResponse { ThrottleTimeMs = quota.ThrottleTimeMs };
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
         {
             var row = byName.TryGetValue(name, out var result)
-                ? RowOf(result, authorizer.AllowsTopic(context, AclOperation.DescribeConfigs, name, OnDenial.LeaveOut))
+                ? RowOf(result, authorizer.AllowsTopic(context, AclOperation.DescribeConfigs, name, OnDenial.Omit))
                 : Failed(name, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.CreationNotAuthorized);
-            context.Note(row.ErrorCode);
+            context.RecordError(row.ErrorCode);
             response.Topics.Add(row);
         }
 
@@ -58,7 +58,7 @@ internal sealed class CreateTopicsHandler(
     }
 
     /// <inheritdoc/>
-    protected override CreateTopicsResponse Refuse(RequestContext context, CreateTopicsRequest request, ErrorCode error)
+    protected override CreateTopicsResponse BuildErrorResponse(RequestContext context, CreateTopicsRequest request, ErrorCode error)
     {
         var response = new CreateTopicsResponse();
         foreach (var name in request.Topics.Select(static topic => topic.Name).Distinct(StringComparer.Ordinal))
@@ -66,7 +66,7 @@ internal sealed class CreateTopicsHandler(
         return response;
     }
 
-    private void Tell(RequestContext context, MetadataImage image, ImmutableArray<CreateTopicResult> created)
+    private void LogCreations(RequestContext context, MetadataImage image, ImmutableArray<CreateTopicResult> created)
     {
         foreach (var topic in created.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Created(image, topic.Name, TopicChangeLogger.NameOf(context));
     }

@@ -19,9 +19,9 @@ internal sealed class DeleteAclsHandler(IAuthorizer authorizer, MetadataWriter w
     {
         ImmutableArray<StandardAclFilter> filters = [.. request.Filters.Select(AccessRuleMapping.FilterOf)];
         var response = new DeleteAclsResponse();
-        foreach (var result in await writer.DecideAsync(machine => machine.DecideDeleteRules(filters), ControllerTimeouts.DefaultMs))
+        foreach (var result in await writer.DecideAsync(machine => machine.DecideDeleteAcls(filters), ControllerTimeouts.DefaultMs))
         {
-            context.Note(result.Error);
+            context.RecordError(result.Error);
             response.FilterResults.Add(new DeleteAclsResponse.DeleteAclsFilterResult
             {
                 ErrorCode = result.Error,

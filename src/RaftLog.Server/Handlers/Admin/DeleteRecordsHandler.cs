@@ -29,21 +29,21 @@ internal sealed class DeleteRecordsHandler(
     private const long NoLowWatermark = -1;
 
     /// <inheritdoc/>
-    protected override async Task<DeleteRecordsResponse> AnswerAsync(RequestContext context, DeleteRecordsRequest request)
+    protected override async Task<DeleteRecordsResponse> ProcessAsync(RequestContext context, DeleteRecordsRequest request)
     {
         // Start all trims before awaiting any.
         var timeout = ControllerTimeouts.Of(request.TimeoutMs);
-        var answers = request.Topics
+        var trims = request.Topics
             .Select(topic => topic.Partitions.Select(partition => TrimAsync(context, topic.Name, partition, timeout)).ToList())
             .ToList();
         var response = new DeleteRecordsResponse();
-        for (var i = 0; i < answers.Count; i++)
+        for (var i = 0; i < trims.Count; i++)
         {
             var rows = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = request.Topics[i].Name };
-            foreach (var answer in answers[i])
+            foreach (var trim in trims[i])
             {
-                var row = await answer;
-                context.Note(row.ErrorCode);
+                var row = await trim;
+                context.RecordError(row.ErrorCode);
                 rows.Partitions.Add(row);
             }
 
@@ -54,7 +54,7 @@ internal sealed class DeleteRecordsHandler(
     }
 
     /// <inheritdoc/>
-    protected override DeleteRecordsResponse Refuse(RequestContext context, DeleteRecordsRequest request, ErrorCode error)
+    protected override DeleteRecordsResponse BuildErrorResponse(RequestContext context, DeleteRecordsRequest request, ErrorCode error)
     {
         var response = new DeleteRecordsResponse();
         foreach (var topic in request.Topics)
@@ -71,20 +71,20 @@ internal sealed class DeleteRecordsHandler(
         new() { PartitionIndex = partition, ErrorCode = error, LowWatermark = lowWatermark };
 
     private async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> TrimAsync(
-        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition asked, TimeSpan timeout)
+        RequestContext context, string topic, DeleteRecordsRequest.DeleteRecordsPartition requested, TimeSpan timeout)
     {
-        var error = Find(context, topic, asked.PartitionIndex, out var partition, out var isCompactOnly);
-        if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
-        if (asked.Offset < -1) return Row(asked.PartitionIndex, ErrorCode.OffsetOutOfRange);
-        var before = new Offset(asked.Offset);
+        var error = Find(context, topic, requested.PartitionIndex, out var partition, out var isCompactOnly);
+        if (error != ErrorCode.None) return Row(requested.PartitionIndex, error);
+        if (requested.Offset < -1) return Row(requested.PartitionIndex, ErrorCode.OffsetOutOfRange);
+        var before = new Offset(requested.Offset);
         if (isCompactOnly)
         {
             // Records that arrive during the check must stay, so -1 is resolved first.
-            if (asked.Offset == -1) before = partition!.Status.HighWatermark; // not null without an error
+            if (requested.Offset == -1) before = partition!.Status.HighWatermark; // not null without an error
             var started = time.GetTimestamp();
             using var deadline = new CancellationTokenSource(timeout, time);
             error = await new CorruptPrefixCheck(partition!, before, blocking).RunAsync(deadline.Token); // not null, as above
-            if (error != ErrorCode.None) return Row(asked.PartitionIndex, error);
+            if (error != ErrorCode.None) return Row(requested.PartitionIndex, error);
             timeout = TimeSpan.FromTicks(Math.Max(0, (timeout - time.GetElapsedTime(started)).Ticks));
         }
 
@@ -92,11 +92,11 @@ internal sealed class DeleteRecordsHandler(
         {
             var outcome = await partition!.TrimAsync(before).WaitAsync(timeout, time); // not null without an error
             error = ErrorOf(outcome.Status);
-            return Row(asked.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
+            return Row(requested.PartitionIndex, error, error == ErrorCode.None ? outcome.LogStartOffset.Value : NoLowWatermark);
         }
         catch (TimeoutException)
         {
-            return Row(asked.PartitionIndex, ErrorCode.RequestTimedOut);
+            return Row(requested.PartitionIndex, ErrorCode.RequestTimedOut);
         }
     }
 

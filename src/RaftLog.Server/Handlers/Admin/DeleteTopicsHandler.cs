@@ -27,48 +27,48 @@ internal sealed class DeleteTopicsHandler(
     private const short IdsFromVersion = 6;
 
     /// <inheritdoc/>
-    protected override async Task<DeleteTopicsResponse> AnswerAsync(RequestContext context, DeleteTopicsRequest request)
+    protected override async Task<DeleteTopicsResponse> ProcessAsync(RequestContext context, DeleteTopicsRequest request)
     {
         var image = cluster.Image;
-        var asked = Asked(request, context.Version);
-        var refusals = new Dictionary<TopicToDelete, DeletableTopicResult>();
+        var requested = RequestedTopics(request, context.Version);
+        var rejections = new Dictionary<TopicToDelete, DeletableTopicResult>();
         var quota = new MutationQuota(quotas, context, StrictQuotaFromVersion);
-        var mayDeleteAny = authorizer.AllowsCluster(context, AclOperation.Delete, OnDenial.AskForOther);
-        foreach (var topic in asked.Distinct())
+        var mayDeleteAny = authorizer.AllowsCluster(context, AclOperation.Delete, OnDenial.TryAlternative);
+        foreach (var topic in requested.Distinct())
         {
-            if (!mayDeleteAny && RefusalOf(context, image, topic) is { } refusal) refusals[topic] = refusal;
+            if (!mayDeleteAny && RejectionOf(context, image, topic) is { } rejection) rejections[topic] = rejection;
         }
 
-        ImmutableArray<TopicToDelete> allowed = [.. asked.Where(topic => !refusals.ContainsKey(topic))];
+        ImmutableArray<TopicToDelete> allowed = [.. requested.Where(topic => !rejections.ContainsKey(topic))];
         var results = allowed.IsEmpty
             ? []
-            : await writer.DecideAsync(machine => machine.DecideDeleteTopics(allowed, Veto), request.TimeoutMs, (before, _, deleted) => Tell(context, before, deleted));
-        var response = Build(context, asked, refusals, results);
+            : await writer.DecideAsync(machine => machine.DecideDeleteTopics(allowed, CheckDeletion), request.TimeoutMs, (before, _, deleted) => LogDeletions(context, before, deleted));
+        var response = Build(context, requested, rejections, results);
         response.ThrottleTimeMs = quota.ThrottleTimeMs;
         return response;
 
         // Authorize again at decision time: a topic that did not exist during the first check may have been created since.
-        (ErrorCode Error, string? Message)? Veto(string name, int partitions) => mayDeleteAny || authorizer.AllowsTopic(context, AclOperation.Delete, name, OnDenial.LeaveOut)
-            ? quota.Veto(name, partitions)
+        (ErrorCode Error, string? Message)? CheckDeletion(string name, int partitions) => mayDeleteAny || authorizer.AllowsTopic(context, AclOperation.Delete, name, OnDenial.Omit)
+            ? quota.Charge(name, partitions)
             : (ErrorCode.UnknownTopicOrPartition, KafkaErrorMessages.Of(ErrorCode.UnknownTopicOrPartition));
     }
 
     /// <inheritdoc/>
-    protected override DeleteTopicsResponse Refuse(RequestContext context, DeleteTopicsRequest request, ErrorCode error)
+    protected override DeleteTopicsResponse BuildErrorResponse(RequestContext context, DeleteTopicsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         var response = new DeleteTopicsResponse();
-        foreach (var topic in Asked(request, context.Version).Distinct())
+        foreach (var topic in RequestedTopics(request, context.Version).Distinct())
             response.Responses.Add(Row(topic.Name, topic.Id, error, KafkaErrorMessages.Of(error)));
         return response;
     }
 
-    private void Tell(RequestContext context, MetadataImage before, ImmutableArray<DeleteTopicResult> deleted)
+    private void LogDeletions(RequestContext context, MetadataImage before, ImmutableArray<DeleteTopicResult> deleted)
     {
         foreach (var topic in deleted.Where(static topic => topic.Error == ErrorCode.None)) topicLog.Deleted(before, topic.Id, TopicChangeLogger.NameOf(context));
     }
 
-    private static List<TopicToDelete> Asked(DeleteTopicsRequest request, short version) => version >= IdsFromVersion
+    private static List<TopicToDelete> RequestedTopics(DeleteTopicsRequest request, short version) => version >= IdsFromVersion
         ? [.. request.Topics.Select(static topic => new TopicToDelete(topic.Name, topic.TopicId))]
         : [.. request.TopicNames.Select(static name => new TopicToDelete(name, Guid.Empty))];
 
@@ -76,36 +76,36 @@ internal sealed class DeleteTopicsHandler(
         new() { Name = name, TopicId = id, ErrorCode = error, ErrorMessage = message };
 
     /// <summary>A client that may not describe a topic must not learn its name from its id.</summary>
-    private DeletableTopicResult? RefusalOf(RequestContext context, MetadataImage image, TopicToDelete asked)
+    private DeletableTopicResult? RejectionOf(RequestContext context, MetadataImage image, TopicToDelete requested)
     {
-        var isThere = asked.Name is null ? image.TryGetTopic(asked.Id, out var topic) : image.TryGetTopic(asked.Name, out topic);
-        if ((asked.Name ?? topic?.Name) is not { } name) return null;
-        var maySee = authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut);
-        if (!isThere && maySee) return null; // the client may learn that the topic does not exist
-        if (authorizer.AllowsTopic(context, AclOperation.Delete, name) && (maySee || asked.Name is null)) return null;
-        var shown = asked.Name is not null || maySee ? name : null;
-        return Row(shown, asked.Id, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
+        var exists = requested.Name is null ? image.TryGetTopic(requested.Id, out var topic) : image.TryGetTopic(requested.Name, out topic);
+        if ((requested.Name ?? topic?.Name) is not { } name) return null;
+        var mayDescribe = authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit);
+        if (!exists && mayDescribe) return null; // the client may learn that the topic does not exist
+        if (authorizer.AllowsTopic(context, AclOperation.Delete, name) && (mayDescribe || requested.Name is null)) return null;
+        var shown = requested.Name is not null || mayDescribe ? name : null;
+        return Row(shown, requested.Id, ErrorCode.TopicAuthorizationFailed, KafkaErrorMessages.Of(ErrorCode.TopicAuthorizationFailed));
     }
 
     private static DeleteTopicsResponse Build(
         RequestContext context,
-        List<TopicToDelete> asked,
-        Dictionary<TopicToDelete, DeletableTopicResult> refusals,
+        List<TopicToDelete> requested,
+        Dictionary<TopicToDelete, DeletableTopicResult> rejections,
         ImmutableArray<DeleteTopicResult> results)
     {
         // The controller returns one result per distinct topic, in order. Merge them with the local rejections in request order.
         var response = new DeleteTopicsResponse();
         var next = 0;
-        foreach (var topic in asked.Distinct())
+        foreach (var topic in requested.Distinct())
         {
-            if (!refusals.TryGetValue(topic, out var row))
+            if (!rejections.TryGetValue(topic, out var row))
             {
                 Invariant.Check(next < results.Length);
                 var result = results[next++];
                 row = Row(result.Name, result.Id, result.Error, result.Message);
             }
 
-            context.Note(row.ErrorCode);
+            context.RecordError(row.ErrorCode);
             response.Responses.Add(row);
         }
 

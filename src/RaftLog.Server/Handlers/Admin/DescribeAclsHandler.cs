@@ -18,13 +18,13 @@ internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetada
     private const string NoAuthorizer = "No Authorizer is configured on the broker";
 
     /// <inheritdoc/>
-    protected override DescribeAclsResponse Answer(RequestContext context, DescribeAclsRequest request)
+    protected override DescribeAclsResponse Process(RequestContext context, DescribeAclsRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
-            return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!authorizer.HasRules) return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.HasAcls) return Failed(context, ErrorCode.SecurityDisabled, NoAuthorizer);
         var filter = AccessRuleMapping.FilterOf(request);
-        var resources = cluster.Image.AccessRules.Where(filter.Includes).GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
+        var resources = cluster.Image.Acls.Where(filter.Includes).GroupBy(static rule => (rule.Resource, rule.Pattern, rule.Name));
         return new DescribeAclsResponse
         {
             Resources = [.. resources.Select(static rules => new DescribeAclsResponse.DescribeAclsResource
@@ -38,12 +38,12 @@ internal sealed class DescribeAclsHandler(IAuthorizer authorizer, IClusterMetada
     }
 
     /// <inheritdoc/>
-    protected override DescribeAclsResponse Refuse(RequestContext context, DescribeAclsRequest request, ErrorCode error) =>
+    protected override DescribeAclsResponse BuildErrorResponse(RequestContext context, DescribeAclsRequest request, ErrorCode error) =>
         Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeAclsResponse Failed(RequestContext context, ErrorCode error, string? message)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new() { ErrorCode = error, ErrorMessage = message };
     }
 }

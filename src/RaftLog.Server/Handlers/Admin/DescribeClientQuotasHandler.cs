@@ -15,22 +15,22 @@ internal sealed class DescribeClientQuotasHandler(IAuthorizer authorizer, IClust
     : SyncRequestHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
     /// <inheritdoc/>
-    protected override DescribeClientQuotasResponse Answer(RequestContext context, DescribeClientQuotasRequest request)
+    protected override DescribeClientQuotasResponse Process(RequestContext context, DescribeClientQuotasRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
-            return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (QuotaFilter.Read(request, out var refusal) is not { } filter) return Refuse(context, refusal.Error, refusal.Text);
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (QuotaFilter.Read(request, out var rejection) is not { } filter) return BuildErrorResponse(context, rejection.Error, rejection.Text);
         var quotas = cluster.Image.Quotas.Where(row => filter.Matches(row.Key));
         return new DescribeClientQuotasResponse { Entries = [.. quotas.Select(static row => RowOf(row.Key, row.Value))] };
     }
 
     /// <inheritdoc/>
-    protected override DescribeClientQuotasResponse Refuse(RequestContext context, DescribeClientQuotasRequest request, ErrorCode error) =>
-        Refuse(context, error, KafkaErrorMessages.Of(error));
+    protected override DescribeClientQuotasResponse BuildErrorResponse(RequestContext context, DescribeClientQuotasRequest request, ErrorCode error) =>
+        BuildErrorResponse(context, error, KafkaErrorMessages.Of(error));
 
-    private static DescribeClientQuotasResponse Refuse(RequestContext context, ErrorCode error, string? text)
+    private static DescribeClientQuotasResponse BuildErrorResponse(RequestContext context, ErrorCode error, string? text)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new DescribeClientQuotasResponse { ErrorCode = error, ErrorMessage = text, Entries = null };
     }
 

@@ -17,7 +17,7 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
         "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
 
     /// <inheritdoc/>
-    protected override DescribeClusterResponse Answer(RequestContext context, DescribeClusterRequest request)
+    protected override DescribeClusterResponse Process(RequestContext context, DescribeClusterRequest request)
     {
         if (request.EndpointType == Controllers)
             return Failed(context, ErrorCode.MismatchedEndpointType, WrongEndpoint);
@@ -47,19 +47,19 @@ internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMet
     }
 
     /// <inheritdoc/>
-    protected override DescribeClusterResponse Refuse(RequestContext context, DescribeClusterRequest request, ErrorCode error) =>
+    protected override DescribeClusterResponse BuildErrorResponse(RequestContext context, DescribeClusterRequest request, ErrorCode error) =>
         Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static DescribeClusterResponse Failed(RequestContext context, ErrorCode error, string? message)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new DescribeClusterResponse { ErrorCode = error, ErrorMessage = message };
     }
 
     /// <summary>Returns the authorized operations, or none if the client may not describe the cluster.</summary>
     private int OperationsOf(RequestContext context, DescribeClusterRequest request)
     {
-        if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotAsked;
+        if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotRequested;
         return authorizer.AllowsCluster(context, AclOperation.Describe)
             ? AuthorizedOperations.OnCluster(authorizer, context)
             : 0;

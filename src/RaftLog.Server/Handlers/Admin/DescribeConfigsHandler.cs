@@ -18,18 +18,18 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
     private readonly ConfigDescriber _describer = new(cluster.Configs);
 
     /// <inheritdoc/>
-    protected override DescribeConfigsResponse Answer(RequestContext context, DescribeConfigsRequest request)
+    protected override DescribeConfigsResponse Process(RequestContext context, DescribeConfigsRequest request)
     {
         var image = cluster.Image;
         var response = new DescribeConfigsResponse();
-        foreach (var asked in request.Resources)
+        foreach (var requested in request.Resources)
         {
-            var resource = ResourceOf(asked);
-            var refusal = ConfigAccess.Check(authorizer, context, resource, AclOperation.DescribeConfigs);
-            var row = refusal == ErrorCode.None
-                ? RowOf(_describer.Describe(image, resource, asked.ConfigurationKeys, request.IncludeSynonyms, request.IncludeDocumentation))
-                : Failed(asked, refusal);
-            context.Note(row.ErrorCode);
+            var resource = ResourceOf(requested);
+            var rejection = ConfigAccess.Check(authorizer, context, resource, AclOperation.DescribeConfigs);
+            var row = rejection == ErrorCode.None
+                ? RowOf(_describer.Describe(image, resource, requested.ConfigurationKeys, request.IncludeSynonyms, request.IncludeDocumentation))
+                : Failed(requested, rejection);
+            context.RecordError(row.ErrorCode);
             response.Results.Add(row);
         }
 
@@ -37,23 +37,23 @@ internal sealed class DescribeConfigsHandler(IAuthorizer authorizer, IClusterMet
     }
 
     /// <inheritdoc/>
-    protected override DescribeConfigsResponse Refuse(RequestContext context, DescribeConfigsRequest request, ErrorCode error)
+    protected override DescribeConfigsResponse BuildErrorResponse(RequestContext context, DescribeConfigsRequest request, ErrorCode error)
     {
         var response = new DescribeConfigsResponse();
-        foreach (var asked in request.Resources) response.Results.Add(Failed(asked, error));
+        foreach (var requested in request.Resources) response.Results.Add(Failed(requested, error));
         return response;
     }
 
-    private static ConfigResource ResourceOf(DescribeConfigsRequest.DescribeConfigsResource asked) =>
-        new((ConfigResourceType)asked.ResourceType, asked.ResourceName);
+    private static ConfigResource ResourceOf(DescribeConfigsRequest.DescribeConfigsResource requested) =>
+        new((ConfigResourceType)requested.ResourceType, requested.ResourceName);
 
     private static DescribeConfigsResponse.DescribeConfigsResult Failed(
-        DescribeConfigsRequest.DescribeConfigsResource asked, ErrorCode error) => new()
+        DescribeConfigsRequest.DescribeConfigsResource requested, ErrorCode error) => new()
         {
             ErrorCode = error,
             ErrorMessage = KafkaErrorMessages.Of(error),
-            ResourceType = asked.ResourceType,
-            ResourceName = asked.ResourceName,
+            ResourceType = requested.ResourceType,
+            ResourceName = requested.ResourceName,
         };
 
     private static DescribeConfigsResponse.DescribeConfigsResult RowOf(ConfigDescription description)

@@ -13,10 +13,10 @@ internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirecto
     : SyncRequestHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
     /// <inheritdoc/>
-    protected override DescribeLogDirsResponse Answer(RequestContext context, DescribeLogDirsRequest request)
+    protected override DescribeLogDirsResponse Process(RequestContext context, DescribeLogDirsRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
-            return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var (totalBytes, usableBytes) = logDirectories.Space;
         var directory = new DescribeLogDirsResponse.DescribeLogDirsResult
         {
@@ -40,9 +40,9 @@ internal sealed class DescribeLogDirsHandler(IAuthorizer authorizer, ILogDirecto
     }
 
     /// <inheritdoc/>
-    protected override DescribeLogDirsResponse Refuse(RequestContext context, DescribeLogDirsRequest request, ErrorCode error)
+    protected override DescribeLogDirsResponse BuildErrorResponse(RequestContext context, DescribeLogDirsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new DescribeLogDirsResponse { ErrorCode = context.Version >= 3 ? error : ErrorCode.None };
     }
 

@@ -26,9 +26,9 @@ internal sealed class DescribeQuorumHandler(
     : AsyncRequestHandler<DescribeQuorumRequest, DescribeQuorumResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<DescribeQuorumResponse> AnswerAsync(RequestContext context, DescribeQuorumRequest request)
+    protected override async Task<DescribeQuorumResponse> ProcessAsync(RequestContext context, DescribeQuorumRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var members = await quorum.DescribeMembersAsync();
         var status = quorum.Status;
         var response = new DescribeQuorumResponse();
@@ -45,15 +45,15 @@ internal sealed class DescribeQuorumHandler(
     }
 
     /// <inheritdoc/>
-    protected override DescribeQuorumResponse Refuse(RequestContext context, DescribeQuorumRequest request, ErrorCode error)
+    protected override DescribeQuorumResponse BuildErrorResponse(RequestContext context, DescribeQuorumRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new DescribeQuorumResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
     private static DescribeQuorumResponse.PartitionData Failed(RequestContext context, int partition, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new() { PartitionIndex = partition, ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 

@@ -26,25 +26,25 @@ internal sealed class DescribeTopicPartitionsHandler(
 
     /// <inheritdoc/>
     protected override Task<Func<DescribeTopicPartitionsResponse>> PrepareAsync(
-        RequestContext context, DescribeTopicPartitionsRequest request) => Task.FromResult(() => Answer(context, request));
+        RequestContext context, DescribeTopicPartitionsRequest request) => Task.FromResult(() => BuildResponse(context, request));
 
-    private DescribeTopicPartitionsResponse Answer(RequestContext context, DescribeTopicPartitionsRequest request)
+    private DescribeTopicPartitionsResponse BuildResponse(RequestContext context, DescribeTopicPartitionsRequest request)
     {
         var image = cluster.Image;
         var names = NamesFrom(request, image).ToList();
-        if (!IsValid(request, names)) return Refuse(context, request, ErrorCode.InvalidRequest);
+        if (!IsValid(request, names)) return BuildErrorResponse(context, request, ErrorCode.InvalidRequest);
         var response = new DescribeTopicPartitionsResponse();
-        var room = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsPerResponseMax);
-        foreach (var name in names.Where(name => MayDescribe(context, name, OnDenial.LeaveOut)))
+        var remaining = Math.Clamp(request.ResponsePartitionLimit, 1, PartitionsPerResponseMax);
+        foreach (var name in names.Where(name => MayDescribe(context, name, OnDenial.Omit)))
         {
-            if (room == 0)
+            if (remaining == 0)
             {
                 response.NextCursor = new DescribeTopicPartitionsResponse.Cursor { TopicName = name, PartitionIndex = 0 };
                 break;
             }
 
             var first = request.Cursor is { } cursor && cursor.TopicName == name ? cursor.PartitionIndex : 0;
-            room -= Add(context, response, image, name, first, room);
+            remaining -= Add(context, response, image, name, first, remaining);
             if (response.NextCursor is not null) break;
         }
 
@@ -56,10 +56,10 @@ internal sealed class DescribeTopicPartitionsHandler(
     }
 
     /// <inheritdoc/>
-    protected override DescribeTopicPartitionsResponse Refuse(
+    protected override DescribeTopicPartitionsResponse BuildErrorResponse(
         RequestContext context, DescribeTopicPartitionsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         var response = new DescribeTopicPartitionsResponse();
         foreach (var topic in request.Topics) response.Topics.Add(Failed(context, topic.Name, error));
         return response;
@@ -81,17 +81,17 @@ internal sealed class DescribeTopicPartitionsHandler(
 
     private static DescribeTopicPartitionsResponse.Topic Failed(RequestContext context, string name, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new() { Name = name, ErrorCode = error };
     }
 
-    private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal) =>
-        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onRefusal);
+    private bool MayDescribe(RequestContext context, string topic, OnDenial onDenial) =>
+        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onDenial);
 
     /// <summary>Adds a topic's partitions starting at <paramref name="first"/>, and sets the next cursor if they do not all fit.</summary>
-    /// <returns>The number of partitions added, at most <paramref name="room"/>.</returns>
+    /// <returns>The number of partitions added, at most <paramref name="remaining"/>.</returns>
     private int Add(
-        RequestContext context, DescribeTopicPartitionsResponse response, MetadataImage image, string name, int first, int room)
+        RequestContext context, DescribeTopicPartitionsResponse response, MetadataImage image, string name, int first, int remaining)
     {
         if (!image.TryGetTopic(name, out var topic))
         {
@@ -108,7 +108,7 @@ internal sealed class DescribeTopicPartitionsHandler(
             TopicAuthorizedOperations = AuthorizedOperations.OnTopic(authorizer, context, name),
         };
         first = Math.Min(first, topic.Partitions.Length);
-        var end = Math.Min(topic.Partitions.Length, first + room);
+        var end = Math.Min(topic.Partitions.Length, first + remaining);
         for (var i = first; i < end; i++) row.Partitions.Add(Describe(context, image, topic, topic.Partitions[i]));
         response.Topics.Add(row);
         if (end < topic.Partitions.Length)
@@ -120,7 +120,7 @@ internal sealed class DescribeTopicPartitionsHandler(
         RequestContext context, MetadataImage image, TopicImage topic, PartitionImage partition)
     {
         var view = PartitionView.Of(leadership, image, topic, partition, context.Client.Listener, short.MaxValue);
-        if (leadership.IsOutOfReach(image, topic, partition)) view = view with { Error = ErrorCode.LeaderNotAvailable, LeaderId = NodeId.None.Value };
+        if (leadership.IsOffline(image, topic, partition)) view = view with { Error = ErrorCode.LeaderNotAvailable, LeaderId = NodeId.None.Value };
         return new DescribeTopicPartitionsResponse.Partition
         {
             ErrorCode = view.Error,

@@ -14,23 +14,23 @@ internal sealed class DescribeUserScramCredentialsHandler(IAuthorizer authorizer
     : SyncRequestHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
     /// <inheritdoc/>
-    protected override DescribeUserScramCredentialsResponse Answer(RequestContext context, DescribeUserScramCredentialsRequest request)
+    protected override DescribeUserScramCredentialsResponse Process(RequestContext context, DescribeUserScramCredentialsRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.Describe))
-            return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
 
         // A null or empty list means all users.
         var users = cluster.Image.Users;
-        var rows = request.Users is { Count: > 0 } asked
-            ? asked.GroupBy(static user => user.Name, StringComparer.Ordinal).Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))
+        var rows = request.Users is { Count: > 0 } requested
+            ? requested.GroupBy(static user => user.Name, StringComparer.Ordinal).Select(names => Describe(names.Key, names.Count() > 1, users.GetValueOrDefault(names.Key)))
             : users.Values.Select(static user => Describe(user.Name, isRepeated: false, user));
         return new DescribeUserScramCredentialsResponse { Results = [.. rows] };
     }
 
     /// <inheritdoc/>
-    protected override DescribeUserScramCredentialsResponse Refuse(RequestContext context, DescribeUserScramCredentialsRequest request, ErrorCode error)
+    protected override DescribeUserScramCredentialsResponse BuildErrorResponse(RequestContext context, DescribeUserScramCredentialsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new DescribeUserScramCredentialsResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 

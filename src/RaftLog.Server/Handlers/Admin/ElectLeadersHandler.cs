@@ -28,17 +28,17 @@ internal sealed class ElectLeadersHandler(
     : AsyncRequestHandler<ElectLeadersRequest, ElectLeadersResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<ElectLeadersResponse> AnswerAsync(RequestContext context, ElectLeadersRequest request)
+    protected override async Task<ElectLeadersResponse> ProcessAsync(RequestContext context, ElectLeadersRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var type = (ElectionType)request.ElectionType;
-        if (!Enum.IsDefined(type)) return Refuse(context, request, ErrorCode.InvalidRequest);
-        ImmutableArray<(string Topic, int Partition)>? asked = request.TopicPartitions is { } topics
+        if (!Enum.IsDefined(type)) return BuildErrorResponse(context, request, ErrorCode.InvalidRequest);
+        ImmutableArray<(string Topic, int Partition)>? requested = request.TopicPartitions is { } topics
             ? [.. topics.SelectMany(static topic => topic.Partitions.Select(partition => (topic.Topic, partition)))]
             : null;
         var results = type == ElectionType.Unclean
-            ? await uncleanElections.ElectAsync(asked, ControllerTimeouts.Of(request.TimeoutMs))
-            : await writer.DecideAsync(machine => machine.DecideElectLeaders(asked, group => LeaderOf(machine.Image, group)), request.TimeoutMs);
+            ? await uncleanElections.ElectAsync(requested, ControllerTimeouts.Of(request.TimeoutMs))
+            : await writer.DecideAsync(machine => machine.DecideElectLeaders(requested, group => LeaderOf(machine.Image, group)), request.TimeoutMs);
         var outcomes = await TransferAsync(results, ControllerTimeouts.Of(request.TimeoutMs));
 
         var response = new ElectLeadersResponse();
@@ -48,7 +48,7 @@ internal sealed class ElectLeadersHandler(
                 ? response.ReplicaElectionResults[^1]
                 : Add(response, result.Topic);
             var row = result.Transfer is { } transfer ? RowOf(result.Partition, outcomes[transfer.Group]) : Row(result.Partition, result.Error, result.Message);
-            context.Note(row.ErrorCode);
+            context.RecordError(row.ErrorCode);
             rows.PartitionResult.Add(row);
         }
 
@@ -56,9 +56,9 @@ internal sealed class ElectLeadersHandler(
     }
 
     /// <inheritdoc/>
-    protected override ElectLeadersResponse Refuse(RequestContext context, ElectLeadersRequest request, ErrorCode error)
+    protected override ElectLeadersResponse BuildErrorResponse(RequestContext context, ElectLeadersRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         var response = new ElectLeadersResponse { ErrorCode = context.Version >= 1 ? error : ErrorCode.None };
         foreach (var topic in request.TopicPartitions ?? [])
         {
@@ -87,11 +87,11 @@ internal sealed class ElectLeadersHandler(
         return (known.Leader, known.Epoch);
     }
 
-    private async Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(ImmutableArray<ElectionResult> results, TimeSpan patience)
+    private async Task<IReadOnlyDictionary<RaftGroupId, ErrorCode>> TransferAsync(ImmutableArray<ElectionResult> results, TimeSpan timeout)
     {
         var transfers = results.Where(static result => result.Transfer is not null).Select(static result => result.Transfer!)
             .DistinctBy(static transfer => transfer.Group).ToList();
         if (transfers.Count == 0) return ImmutableDictionary<RaftGroupId, ErrorCode>.Empty;
-        return await leadershipTransfers.TransferAsync(transfers, CancellationToken.None).WaitAsync(patience, time);
+        return await leadershipTransfers.TransferAsync(transfers, CancellationToken.None).WaitAsync(timeout, time);
     }
 }

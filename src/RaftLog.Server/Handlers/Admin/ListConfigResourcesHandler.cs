@@ -23,12 +23,12 @@ internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, ICluste
     ];
 
     /// <inheritdoc/>
-    protected override ListConfigResourcesResponse Answer(RequestContext context, ListConfigResourcesRequest request)
+    protected override ListConfigResourcesResponse Process(RequestContext context, ListConfigResourcesRequest request)
     {
         if (!authorizer.AllowsCluster(context, AclOperation.DescribeConfigs))
-            return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+            return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var types = TypesOf(context, request);
-        if (!types.TrueForAll(static type => Supported.Contains(type))) return Refuse(context, request, ErrorCode.UnsupportedVersion);
+        if (!types.TrueForAll(static type => Supported.Contains(type))) return BuildErrorResponse(context, request, ErrorCode.UnsupportedVersion);
         var image = cluster.Image;
         var response = new ListConfigResourcesResponse();
         foreach (var type in types)
@@ -48,9 +48,9 @@ internal sealed class ListConfigResourcesHandler(IAuthorizer authorizer, ICluste
     }
 
     /// <inheritdoc/>
-    protected override ListConfigResourcesResponse Refuse(RequestContext context, ListConfigResourcesRequest request, ErrorCode error)
+    protected override ListConfigResourcesResponse BuildErrorResponse(RequestContext context, ListConfigResourcesRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new ListConfigResourcesResponse { ErrorCode = error };
     }
 

@@ -16,38 +16,38 @@ internal sealed class ListPartitionReassignmentsHandler(IAuthorizer authorizer, 
     : AsyncRequestHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<ListPartitionReassignmentsResponse> AnswerAsync(
+    protected override async Task<ListPartitionReassignmentsResponse> ProcessAsync(
         RequestContext context, ListPartitionReassignmentsRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Describe)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         var image = await writer.DecideAsync(static machine => new Decision<MetadataImage>([], machine.Image), request.TimeoutMs);
         var response = new ListPartitionReassignmentsResponse();
-        foreach (var (topic, partitions) in Asked(request, image))
+        foreach (var (topic, partitions) in RequestedPartitions(request, image))
         {
-            var answer = new ListPartitionReassignmentsResponse.OngoingTopicReassignment { Name = topic.Name };
-            answer.Partitions.AddRange(partitions.Where(static partition => partition.IsReassigning).Select(RowOf));
-            if (answer.Partitions.Count > 0) response.Topics.Add(answer);
+            var topicResponse = new ListPartitionReassignmentsResponse.OngoingTopicReassignment { Name = topic.Name };
+            topicResponse.Partitions.AddRange(partitions.Where(static partition => partition.IsReassigning).Select(RowOf));
+            if (topicResponse.Partitions.Count > 0) response.Topics.Add(topicResponse);
         }
 
         return response;
     }
 
     /// <inheritdoc/>
-    protected override ListPartitionReassignmentsResponse Refuse(
+    protected override ListPartitionReassignmentsResponse BuildErrorResponse(
         RequestContext context, ListPartitionReassignmentsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new ListPartitionReassignmentsResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 
-    private static IEnumerable<(TopicImage Topic, IEnumerable<PartitionImage> Partitions)> Asked(
+    private static IEnumerable<(TopicImage Topic, IEnumerable<PartitionImage> Partitions)> RequestedPartitions(
         ListPartitionReassignmentsRequest request, MetadataImage image)
     {
         if (request.Topics is not { } named) return image.TopicsByName.Values.Select(static topic => (topic, topic.Partitions.AsEnumerable()));
-        return named.Where(asked => image.TryGetTopic(asked.Name, out _)).Select(asked =>
+        return named.Where(requested => image.TryGetTopic(requested.Name, out _)).Select(requested =>
         {
-            var topic = image.TopicsByName[asked.Name];
-            var known = asked.PartitionIndexes.Where(index => (uint)index < (uint)topic.Partitions.Length);
+            var topic = image.TopicsByName[requested.Name];
+            var known = requested.PartitionIndexes.Where(index => (uint)index < (uint)topic.Partitions.Length);
             return (topic, known.Select(index => topic.Partitions[index]));
         });
     }

@@ -19,7 +19,7 @@ internal sealed class MetadataWriter(IClusterMetadata cluster, TimeProvider time
     /// <summary>
     /// Like <see cref="DecideAsync"/>, but also waits, within the client's timeout, for the topics' new partitions to elect leaders.
     /// </summary>
-    internal async Task<TResult> GrowAsync<TResult>(
+    internal async Task<TResult> DecideAndAwaitLeadersAsync<TResult>(
         IEnumerable<string> topics,
         Func<MetadataMachine, Decision<TResult>> decide,
         int timeoutMs,
@@ -27,7 +27,7 @@ internal sealed class MetadataWriter(IClusterMetadata cluster, TimeProvider time
     {
         var (before, started) = (cluster.Image, time.GetTimestamp());
         var result = await DecideAsync(decide, timeoutMs, committed);
-        await cluster.LedAsync(before, topics, ControllerTimeouts.LeftForLeaders(ControllerTimeouts.Of(timeoutMs), time.GetElapsedTime(started)));
+        await cluster.WaitForLeadersAsync(before, topics, ControllerTimeouts.RemainingLeaderWait(ControllerTimeouts.Of(timeoutMs), time.GetElapsedTime(started)));
         return result;
     }
 

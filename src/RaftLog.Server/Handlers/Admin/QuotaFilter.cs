@@ -19,19 +19,19 @@ internal sealed class QuotaFilter
 
     /// <summary>Reads the filter of a request.</summary>
     /// <param name="request">The request.</param>
-    /// <param name="refusal">The validation error, in Kafka's wording.</param>
+    /// <param name="rejection">The validation error, in Kafka's wording.</param>
     /// <returns>The filter, or null if it is invalid.</returns>
-    internal static QuotaFilter? Read(DescribeClientQuotasRequest request, out (ErrorCode Error, string Text) refusal)
+    internal static QuotaFilter? Read(DescribeClientQuotasRequest request, out (ErrorCode Error, string Text) rejection)
     {
         var filter = new QuotaFilter(request.Strict);
         foreach (var component in request.Components)
         {
-            refusal = filter.Add(component);
-            if (refusal.Error != ErrorCode.None) return null;
+            rejection = filter.Add(component);
+            if (rejection.Error != ErrorCode.None) return null;
         }
 
         var isMixed = filter._parts.Count > 1 && filter._parts.ContainsKey(QuotaEntities.Ip);
-        refusal = isMixed
+        rejection = isMixed
             ? Invalid("Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
             : default;
         return isMixed ? null : filter;

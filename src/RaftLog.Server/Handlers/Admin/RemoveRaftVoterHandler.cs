@@ -23,28 +23,28 @@ internal sealed class RemoveRaftVoterHandler(
     : AsyncRequestHandler<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<RemoveRaftVoterResponse> AnswerAsync(RequestContext context, RemoveRaftVoterRequest request)
+    protected override async Task<RemoveRaftVoterResponse> ProcessAsync(RequestContext context, RemoveRaftVoterRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (voters.CheckCluster(request.ClusterId) is { } wrong) return Answer(context, ErrorCode.InconsistentClusterId, wrong);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (voters.CheckCluster(request.ClusterId) is { } mismatch) return ResponseOf(context, ErrorCode.InconsistentClusterId, mismatch);
         var node = new NodeId(request.VoterId);
         if (node.IsNone || request.VoterDirectoryId == Guid.Empty)
-            return Answer(context, ErrorCode.InvalidRequest, "Remove voter request didn't include a valid voter");
-        var voted = voters.Votes(node, request.VoterDirectoryId);
+            return ResponseOf(context, ErrorCode.InvalidRequest, "Remove voter request didn't include a valid voter");
+        var wasVoter = voters.IsCurrentVoter(node, request.VoterDirectoryId);
         var members = await quorum.DescribeMembersAsync();
         var result = await writer.DecideAsync(machine => voters.Remove(machine, node, request.VoterDirectoryId, members), ControllerTimeouts.DefaultMs);
-        if (!MetadataVoters.IsDecided(result, voted)) return Answer(context, result.Error, result.Message);
+        if (!MetadataVoters.IsDecided(result, wasVoter)) return ResponseOf(context, result.Error, result.Message);
         await voters.WaitUntilAsync(node, votes: false, ControllerTimeouts.Of(request));
-        return Answer(context, ErrorCode.None, null);
+        return ResponseOf(context, ErrorCode.None, null);
     }
 
     /// <inheritdoc/>
-    protected override RemoveRaftVoterResponse Refuse(RequestContext context, RemoveRaftVoterRequest request, ErrorCode error) =>
-        Answer(context, error, KafkaErrorMessages.Of(error));
+    protected override RemoveRaftVoterResponse BuildErrorResponse(RequestContext context, RemoveRaftVoterRequest request, ErrorCode error) =>
+        ResponseOf(context, error, KafkaErrorMessages.Of(error));
 
-    private static RemoveRaftVoterResponse Answer(RequestContext context, ErrorCode error, string? message)
+    private static RemoveRaftVoterResponse ResponseOf(RequestContext context, ErrorCode error, string? message)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new RemoveRaftVoterResponse { ErrorCode = error, ErrorMessage = message };
     }
 }

@@ -17,19 +17,19 @@ internal sealed class UnregisterBrokerHandler(IAuthorizer authorizer, MetadataWr
     : AsyncRequestHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<UnregisterBrokerResponse> AnswerAsync(RequestContext context, UnregisterBrokerRequest request)
+    protected override async Task<UnregisterBrokerResponse> ProcessAsync(RequestContext context, UnregisterBrokerRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (request.BrokerId < 0) return Refuse(context, request, ErrorCode.BrokerIdNotRegistered);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (request.BrokerId < 0) return BuildErrorResponse(context, request, ErrorCode.BrokerIdNotRegistered);
         var result = await writer.DecideAsync(machine => machine.DecideUnregisterBroker(new NodeId(request.BrokerId)), ControllerTimeouts.DefaultMs);
-        context.Note(result.Error);
+        context.RecordError(result.Error);
         return new UnregisterBrokerResponse { ErrorCode = result.Error, ErrorMessage = result.Message };
     }
 
     /// <inheritdoc/>
-    protected override UnregisterBrokerResponse Refuse(RequestContext context, UnregisterBrokerRequest request, ErrorCode error)
+    protected override UnregisterBrokerResponse BuildErrorResponse(RequestContext context, UnregisterBrokerRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new UnregisterBrokerResponse { ErrorCode = error, ErrorMessage = KafkaErrorMessages.Of(error) };
     }
 }

@@ -21,9 +21,9 @@ internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWrit
     private const short ListsFeaturesUntilVersion = 1;
 
     /// <inheritdoc/>
-    protected override async Task<UpdateFeaturesResponse> AnswerAsync(RequestContext context, UpdateFeaturesRequest request)
+    protected override async Task<UpdateFeaturesResponse> ProcessAsync(RequestContext context, UpdateFeaturesRequest request)
     {
-        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.Alter)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
         if (request.FeatureUpdates.DistinctBy(static update => update.Feature).Count() != request.FeatureUpdates.Count)
             return Failed(context, ErrorCode.InvalidRequest, "Each feature must appear at most once.");
         if (UnknownUpgradeTypeIn(context, request) is { } unknown) return FailedBy(context, ErrorCode.InvalidUpdateVersion, unknown);
@@ -44,7 +44,7 @@ internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWrit
     }
 
     /// <inheritdoc/>
-    protected override UpdateFeaturesResponse Refuse(RequestContext context, UpdateFeaturesRequest request, ErrorCode error) =>
+    protected override UpdateFeaturesResponse BuildErrorResponse(RequestContext context, UpdateFeaturesRequest request, ErrorCode error) =>
         Failed(context, error, KafkaErrorMessages.Of(error));
 
     private static UpdateFeaturesResponse FailedBy(RequestContext context, ErrorCode error, string? reason) =>
@@ -52,7 +52,7 @@ internal sealed class UpdateFeaturesHandler(IAuthorizer authorizer, MetadataWrit
 
     private static UpdateFeaturesResponse Failed(RequestContext context, ErrorCode error, string? message)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new UpdateFeaturesResponse { ErrorCode = error, ErrorMessage = message };
     }
 

@@ -18,31 +18,31 @@ internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, Group
     protected override void Handle(RequestContext context, ConsumerGroupDescribeRequest request)
     {
         var groups = request.GroupIds;
-        var all = new GroupFanOut<ConsumerGroupDescribeResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Answer(context, request, rows));
+        var fanOut = new GroupFanOut<ConsumerGroupDescribeResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Respond(context, request, rows));
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
             if (authorizer.AllowsGroup(context, AclOperation.Describe, groupId))
-                all.Ask(i, groupId, (machine, caller) => machine.DecideConsumerDescribe(caller, groupId), error => Failed(groupId, error));
-            else all.Know(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
+                fanOut.AddCall(i, groupId, (machine, caller) => machine.DecideConsumerDescribe(caller, groupId), error => Failed(groupId, error));
+            else fanOut.SetResult(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }
 
-        all.Start();
+        fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override ConsumerGroupDescribeResponse Refuse(RequestContext context, ConsumerGroupDescribeRequest request, ErrorCode error) =>
+    protected override ConsumerGroupDescribeResponse BuildErrorResponse(RequestContext context, ConsumerGroupDescribeRequest request, ErrorCode error) =>
         new() { Groups = [.. request.GroupIds.Select(group => Failed(group, error))] };
 
     private static ConsumerGroupDescribeResponse.DescribedGroup Failed(string groupId, ErrorCode error) =>
         new() { GroupId = groupId, ErrorCode = error };
 
-    private void Answer(RequestContext context, ConsumerGroupDescribeRequest request, ConsumerGroupDescribeResponse.DescribedGroup[] rows)
+    private void Respond(RequestContext context, ConsumerGroupDescribeRequest request, ConsumerGroupDescribeResponse.DescribedGroup[] rows)
     {
         foreach (var row in rows)
         {
-            context.Note(row.ErrorCode);
-            if (row.ErrorCode == ErrorCode.None && !SeesAllTopicsOf(context, row)) HideTopics(row);
+            context.RecordError(row.ErrorCode);
+            if (row.ErrorCode == ErrorCode.None && !MayDescribeAllTopics(context, row)) HideTopics(row);
             if (request.IncludeAuthorizedOperations && row.ErrorCode == ErrorCode.None)
                 row.AuthorizedOperations = AuthorizedOperations.OnGroup(authorizer, context, row.GroupId);
         }
@@ -58,7 +58,7 @@ internal sealed class ConsumerGroupDescribeHandler(IAuthorizer authorizer, Group
         row.Members = [];
     }
 
-    private bool SeesAllTopicsOf(RequestContext context, ConsumerGroupDescribeResponse.DescribedGroup row) => row.Members
+    private bool MayDescribeAllTopics(RequestContext context, ConsumerGroupDescribeResponse.DescribedGroup row) => row.Members
         .SelectMany(static member => member.SubscribedTopicNames
             .Concat(member.Assignment.TopicPartitions.Select(static topic => topic.TopicName))
             .Concat(member.TargetAssignment.TopicPartitions.Select(static topic => topic.TopicName)))

@@ -50,14 +50,14 @@ internal sealed class ConsumerGroupHeartbeatHandler(
         {
             // A pipelined leave must not overtake a join whose expression is being matched.
             context.PauseReading(true);
-            context.Answered += _ => context.PauseReading(false);
+            context.Completed += _ => context.PauseReading(false);
         }
 
         new HeartbeatCall(this, context, request, lookup: null).Post();
     }
 
     /// <inheritdoc/>
-    protected override ConsumerGroupHeartbeatResponse Refuse(RequestContext context, ConsumerGroupHeartbeatRequest request, ErrorCode error) =>
+    protected override ConsumerGroupHeartbeatResponse BuildErrorResponse(RequestContext context, ConsumerGroupHeartbeatRequest request, ErrorCode error) =>
         new() { ErrorCode = error };
 
     /// <inheritdoc/>
@@ -68,18 +68,18 @@ internal sealed class ConsumerGroupHeartbeatHandler(
     {
         try
         {
-            var allowed = lookup.Candidates.Where(name => authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.LeaveOut));
+            var allowed = lookup.Candidates.Where(name => authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit));
             var result = await patterns.MatchAsync(lookup.Pattern, allowed);
             if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
                 Server.ConsumerGroups.Log.StoredPatternRejected(logger, LoggedId.Of(request.GroupId), problem);
-            if (!context.IsAnswered) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
+            if (!context.IsCompleted) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
         }
 #pragma warning disable CA1031 // This runs outside RequestDispatcher, so any exception has to become an error response here.
         catch (Exception e)
 #pragma warning restore CA1031
         {
             Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
-            HandlerFailure.Answer(this, context, request);
+            HandlerFailure.Respond(this, context, request);
         }
     }
 
@@ -91,23 +91,23 @@ internal sealed class ConsumerGroupHeartbeatHandler(
             // The member may be reconnecting, so its heartbeat still counts.
         }
 
-        public void Hurry() => Fail(ErrorCode.NotCoordinator);
+        public void CompleteEarly() => Fail(ErrorCode.NotCoordinator);
 
         internal void Post()
         {
-            context.Pend(this);
+            context.SetPendingWork(this);
             handler.Groups.Post(request.GroupId, this);
         }
 
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
             machine.DecideConsumerHeartbeat(GroupCallers.Caller(this, context), request, lookup, now);
 
-        internal override void Answer(object response)
+        internal override void Respond(object response)
         {
             if (response is PatternLookup needed) _ = handler.MatchAsync(context, request, needed);
-            else handler.Answer(context, (ConsumerGroupHeartbeatResponse)response);
+            else handler.Respond(context, (ConsumerGroupHeartbeatResponse)response);
         }
 
-        internal override void Fail(ErrorCode error) => HandlerFailure.Answer(handler, context, request, error);
+        internal override void Fail(ErrorCode error) => HandlerFailure.Respond(handler, context, request, error);
     }
 }

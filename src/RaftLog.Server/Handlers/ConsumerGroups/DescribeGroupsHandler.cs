@@ -18,32 +18,32 @@ internal sealed class DescribeGroupsHandler(IAuthorizer authorizer, GroupCoordin
     protected override void Handle(RequestContext context, DescribeGroupsRequest request)
     {
         var groups = request.Groups;
-        var all = new GroupFanOut<DescribeGroupsResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Answer(context, request, rows));
+        var fanOut = new GroupFanOut<DescribeGroupsResponse.DescribedGroup>(coordinator, context, groups.Count, rows => Respond(context, request, rows));
         for (var i = 0; i < groups.Count; i++)
         {
             var groupId = groups[i];
             if (authorizer.AllowsGroup(context, AclOperation.Describe, groupId))
-                all.Ask(i, groupId, (machine, caller) => machine.DecideDescribe(caller, groupId), error => Failed(groupId, error));
-            else all.Know(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
+                fanOut.AddCall(i, groupId, (machine, caller) => machine.DecideDescribe(caller, groupId), error => Failed(groupId, error));
+            else fanOut.SetResult(i, Failed(groupId, ErrorCode.GroupAuthorizationFailed));
         }
 
-        all.Start();
+        fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override DescribeGroupsResponse Refuse(RequestContext context, DescribeGroupsRequest request, ErrorCode error) =>
+    protected override DescribeGroupsResponse BuildErrorResponse(RequestContext context, DescribeGroupsRequest request, ErrorCode error) =>
         new() { Groups = [.. request.Groups.Select(group => Failed(group, error))] };
 
     private static DescribeGroupsResponse.DescribedGroup Failed(string groupId, ErrorCode error) =>
         new() { GroupId = groupId, ErrorCode = error };
 
-    private void Answer(RequestContext context, DescribeGroupsRequest request, DescribeGroupsResponse.DescribedGroup[] rows)
+    private void Respond(RequestContext context, DescribeGroupsRequest request, DescribeGroupsResponse.DescribedGroup[] rows)
     {
         foreach (var row in rows)
         {
             // Up to v5, an unknown group is not an error, so its authorized operations are returned too.
             var error = ErrorVersions.KnownTo(ApiKey.DescribeGroups, context.Version, row.ErrorCode);
-            context.Note(error);
+            context.RecordError(error);
             if (request.IncludeAuthorizedOperations && error == ErrorCode.None)
                 row.AuthorizedOperations = AuthorizedOperations.OnGroup(authorizer, context, row.GroupId);
         }

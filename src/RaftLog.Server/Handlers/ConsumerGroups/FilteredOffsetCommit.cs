@@ -45,36 +45,36 @@ internal sealed class FilteredOffsetCommit
     internal OffsetCommitRequest Accepted { get; }
 
     /// <summary>Builds a response with the same error for every partition.</summary>
-    internal static OffsetCommitResponse Refusal(OffsetCommitRequest request, ErrorCode error) => ResponseTo(request, _ => error);
+    internal static OffsetCommitResponse ErrorResponse(OffsetCommitRequest request, ErrorCode error) => ResponseTo(request, _ => error);
 
     /// <summary>Merges the local rejections with the coordinator's results, in request order.</summary>
     internal OffsetCommitResponse Merge(OffsetCommitResponse? decided)
     {
         using var rest = (decided?.Topics ?? []).SelectMany(static topic => topic.Partitions).GetEnumerator();
-        return ResponseTo(_request, place => _outcomes[place] == ErrorCode.None && rest.MoveNext() ? rest.Current.ErrorCode : _outcomes[place]);
+        return ResponseTo(_request, index => _outcomes[index] == ErrorCode.None && rest.MoveNext() ? rest.Current.ErrorCode : _outcomes[index]);
     }
 
     private static OffsetCommitResponse ResponseTo(OffsetCommitRequest request, Func<int, ErrorCode> outcomeAt)
     {
         var response = new OffsetCommitResponse();
-        var place = 0;
+        var index = 0;
         foreach (var topic in request.Topics)
         {
             var rows = new OffsetCommitResponse.Topic { Name = topic.Name, TopicId = topic.TopicId };
             foreach (var partition in topic.Partitions)
-                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcomeAt(place++) });
+                rows.Partitions.Add(new OffsetCommitResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcomeAt(index++) });
             response.Topics.Add(rows);
         }
 
         return response;
     }
 
-    private static ErrorCode Find(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest.Topic asked, bool byId, out TopicImage? topic)
+    private static ErrorCode Find(IAuthorizer authorizer, IClusterMetadata cluster, RequestContext context, OffsetCommitRequest.Topic requested, bool byId, out TopicImage? topic)
     {
         var image = cluster.Image;
-        var isKnown = byId ? image.TryGetTopic(asked.TopicId, out topic) : image.TryGetTopic(asked.Name, out topic);
+        var isKnown = byId ? image.TryGetTopic(requested.TopicId, out topic) : image.TryGetTopic(requested.Name, out topic);
         if (!isKnown && byId) return ErrorCode.UnknownTopicId;
-        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? asked.Name)) return ErrorCode.TopicAuthorizationFailed;
+        if (!authorizer.AllowsTopic(context, AclOperation.Read, topic?.Name ?? requested.Name)) return ErrorCode.TopicAuthorizationFailed;
         return isKnown ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;
     }
 }

@@ -36,23 +36,23 @@ internal sealed class FindCoordinatorHandler(
     private static readonly TimeSpan CreationTimeout = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
-    protected override async Task<FindCoordinatorResponse> AnswerAsync(RequestContext context, FindCoordinatorRequest request)
+    protected override async Task<FindCoordinatorResponse> ProcessAsync(RequestContext context, FindCoordinatorRequest request)
     {
         var keys = KeysOf(context, request);
-        var refused = keys.ConvertAll(key => Check(context, request.KeyType, key));
-        List<string> allowed = [.. keys.Where((_, i) => refused[i] is null)];
+        var rejected = keys.ConvertAll(key => Check(context, request.KeyType, key));
+        List<string> allowed = [.. keys.Where((_, i) => rejected[i] is null)];
         var (partitions, error) = await LocateAsync(request.KeyType == TransactionKey ? transactions.Coordinator : groups, allowed);
         var rows = new List<FindCoordinatorResponse.Coordinator>(keys.Count);
         var located = 0;
         for (var i = 0; i < keys.Count; i++)
-            rows.Add(refused[i] ?? (error == ErrorCode.None ? LeaderOf(context, keys[i], partitions[located++]) : Failed(keys[i], error)));
-        foreach (var row in rows) context.Note(row.ErrorCode);
+            rows.Add(rejected[i] ?? (error == ErrorCode.None ? LeaderOf(context, keys[i], partitions[located++]) : Failed(keys[i], error)));
+        foreach (var row in rows) context.RecordError(row.ErrorCode);
         StaleMetadata.CloseIfClientIsStuck(cluster, time, context, rows.Select(static row => row.ErrorCode));
         return ResponseOf(context, rows);
     }
 
     /// <inheritdoc/>
-    protected override FindCoordinatorResponse Refuse(RequestContext context, FindCoordinatorRequest request, ErrorCode error) =>
+    protected override FindCoordinatorResponse BuildErrorResponse(RequestContext context, FindCoordinatorRequest request, ErrorCode error) =>
         ResponseOf(context, [.. KeysOf(context, request).Select(key => Failed(key, error))]);
 
     private static List<string> KeysOf(RequestContext context, FindCoordinatorRequest request) =>
@@ -86,7 +86,7 @@ internal sealed class FindCoordinatorHandler(
     private FindCoordinatorResponse.Coordinator? Check(RequestContext context, sbyte keyType, string key) => keyType switch
     {
         GroupKey when !authorizer.AllowsGroup(context, AclOperation.Describe, key) => Failed(key, ErrorCode.GroupAuthorizationFailed),
-        TransactionKey when !transactions.IsOffered => Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions),
+        TransactionKey when !transactions.IsEnabled => Failed(key, ErrorCode.TransactionalIdAuthorizationFailed, NoTransactions),
         TransactionKey when !authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, key) =>
             Failed(key, ErrorCode.TransactionalIdAuthorizationFailed),
         GroupKey or TransactionKey => null,
@@ -108,7 +108,7 @@ internal sealed class FindCoordinatorHandler(
 
     private FindCoordinatorResponse.Coordinator LeaderOf(RequestContext context, string key, RaftGroupId partition)
     {
-        if (leadership.HintAt(partition, context.Client.Listener) is not { } hint) return Failed(key, ErrorCode.CoordinatorNotAvailable);
+        if (leadership.FindHint(partition, context.Client.Listener) is not { } hint) return Failed(key, ErrorCode.CoordinatorNotAvailable);
         return new FindCoordinatorResponse.Coordinator
         {
             Key = key,

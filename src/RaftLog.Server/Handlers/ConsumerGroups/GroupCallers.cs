@@ -9,6 +9,6 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 internal static class GroupCallers
 {
     /// <summary>The client, with its address in Kafka's form.</summary>
-    internal static GroupCaller Caller(IRequestHandle ticket, RequestContext context) =>
-        new(ticket, context.Version, context.ClientId, "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address));
+    internal static GroupCaller Caller(IRequestHandle handle, RequestContext context) =>
+        new(handle, context.Version, context.ClientId, "/" + ClientIdentity.NormalizeAddress(context.Client.Address.Address));
 }

@@ -12,8 +12,8 @@ namespace RaftLog.Server.Handlers.ConsumerGroups;
 /// <param name="groups">Routes calls to the coordinators.</param>
 /// <param name="context">The request.</param>
 /// <param name="count">The number of response rows.</param>
-/// <param name="answer">Sends the response, given all rows in request order.</param>
-internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext context, int count, Action<TRow[]> answer) : IPendingWork
+/// <param name="respond">Sends the response, given all rows in request order.</param>
+internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext context, int count, Action<TRow[]> respond) : IPendingWork
     where TRow : class
 {
     private readonly TRow?[] _rows = new TRow?[count];
@@ -21,24 +21,24 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
     private int _remaining = count + 1;
 
     /// <summary>Sets a row that needs no coordinator call.</summary>
-    internal void Know(int place, TRow row) => Set(place, row);
+    internal void SetResult(int index, TRow row) => Set(index, row);
 
     /// <summary>Adds a call that gets a row from a group's coordinator.</summary>
-    internal void Ask(
-        int place,
+    internal void AddCall(
+        int index,
         string groupId,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
-        Func<ErrorCode, TRow> refuse,
-        Func<TRow, TRow>? finish = null) => _calls.Add(new Call(this, place, groupId, null, decide, refuse, finish));
+        Func<ErrorCode, TRow> errorRow,
+        Func<TRow, TRow>? finish = null) => _calls.Add(new Call(this, index, groupId, null, decide, errorRow, finish));
 
     /// <summary>Adds a call that gets a row from a coordinator shard.</summary>
-    internal void Ask(int place, CoordinatorShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> refuse) =>
-        _calls.Add(new Call(this, place, null, shard, decide, refuse, null));
+    internal void AddCall(int index, CoordinatorShard shard, Func<GroupMachine, GroupCaller, GroupDecision> decide, Func<ErrorCode, TRow> errorRow) =>
+        _calls.Add(new Call(this, index, null, shard, decide, errorRow, null));
 
     /// <summary>Posts the calls. Every row must already be set or have a call.</summary>
     internal void Start()
     {
-        context.Pend(this);
+        context.SetPendingWork(this);
         foreach (var call in _calls)
         {
             if (call.Shard is { } shard) shard.Post(call);
@@ -55,39 +55,39 @@ internal sealed class GroupFanOut<TRow>(GroupCoordinator groups, RequestContext 
     }
 
     /// <inheritdoc/>
-    public void Hurry()
+    public void CompleteEarly()
     {
         foreach (var call in _calls) call.Fail(ErrorCode.NotCoordinator);
     }
 
-    private void Set(int place, TRow row)
+    private void Set(int index, TRow row)
     {
-        if (Interlocked.CompareExchange(ref _rows[place], row, null) is null) Release();
+        if (Interlocked.CompareExchange(ref _rows[index], row, null) is null) Release();
     }
 
     private void Release()
     {
-        if (Interlocked.Decrement(ref _remaining) == 0) answer(_rows!); // all rows are set
+        if (Interlocked.Decrement(ref _remaining) == 0) respond(_rows!); // all rows are set
     }
 
     private sealed class Call(
-        GroupFanOut<TRow> all,
-        int place,
+        GroupFanOut<TRow> fanOut,
+        int index,
         string? groupId,
         CoordinatorShard? shard,
         Func<GroupMachine, GroupCaller, GroupDecision> decide,
-        Func<ErrorCode, TRow> refuse,
+        Func<ErrorCode, TRow> errorRow,
         Func<TRow, TRow>? finish) : GroupCall
     {
         internal string? GroupId => groupId;
 
         internal CoordinatorShard? Shard => shard;
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, all.Context));
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, fanOut.Context));
 
-        internal override void Answer(object response) => all.Set(place, finish is null ? (TRow)response : finish((TRow)response));
+        internal override void Respond(object response) => fanOut.Set(index, finish is null ? (TRow)response : finish((TRow)response));
 
-        internal override void Fail(ErrorCode error) => all.Set(place, refuse(error));
+        internal override void Fail(ErrorCode error) => fanOut.Set(index, errorRow(error));
     }
 
     private RequestContext Context => context;

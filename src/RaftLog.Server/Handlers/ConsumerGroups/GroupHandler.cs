@@ -29,64 +29,64 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
     /// <summary>Rejects the whole request.</summary>
     protected void Deny(RequestContext context, TRequest request, ErrorCode error)
     {
-        context.Note(error);
-        if (Refuse(context, request, error) is { } response) context.Respond(response);
+        context.RecordError(error);
+        if (BuildErrorResponse(context, request, error) is { } response) context.Respond(response);
         else context.CloseConnection();
     }
 
     /// <summary>Submits the request to the group's coordinator and responds with the result.</summary>
     /// <param name="context">The request.</param>
     /// <param name="groupId">The group id.</param>
-    /// <param name="asked">The request, or the part that the handler has not already rejected.</param>
+    /// <param name="groupRequest">The request, or the part that the handler has not already rejected.</param>
     /// <param name="decide">The decision to run on the coordinator.</param>
     /// <param name="finish">Builds the client's response from the coordinator's result, which is null if the coordinator was skipped.</param>
     /// <param name="isNeeded">False to skip the coordinator because nothing is left to decide.</param>
     /// <param name="appendsNothing">See <see cref="ShardCall.AppendsNothing"/>.</param>
-    protected void Ask(
+    protected void PostToCoordinator(
         RequestContext context,
         string groupId,
-        TRequest asked,
+        TRequest groupRequest,
         Decide decide,
         Func<TResponse?, TResponse>? finish = null,
         bool isNeeded = true,
         bool appendsNothing = false)
     {
-        var call = new Call(this, context, asked, decide, finish, appendsNothing);
+        var call = new Call(this, context, groupRequest, decide, finish, appendsNothing);
         if (isNeeded)
         {
-            context.Pend(call);
+            context.SetPendingWork(call);
             coordinator.Post(groupId, call);
             return;
         }
 
-        Answer(context, finish!(null)); // finish is required when the coordinator is skipped
+        Respond(context, finish!(null)); // finish is required when the coordinator is skipped
     }
 
     /// <summary>Responds, and records the first error for metrics.</summary>
-    protected void Answer(RequestContext context, TResponse response)
+    protected void Respond(RequestContext context, TResponse response)
     {
-        context.Note(ErrorOf(response));
+        context.RecordError(ErrorOf(response));
         context.Respond(response);
     }
 
     private sealed class Call(
         GroupHandler<TRequest, TResponse> handler,
         RequestContext context,
-        TRequest asked,
+        TRequest groupRequest,
         Decide decide,
         Func<TResponse?, TResponse>? finish,
         bool appendsNothing) : GroupCall, IPendingWork
     {
         internal override bool AppendsNothing => appendsNothing;
 
-        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, context), asked, now);
+        internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) => decide(machine, GroupCallers.Caller(this, context), groupRequest, now);
 
-        internal override void Answer(object response) =>
-            handler.Answer(context, finish is null ? (TResponse)response : finish((TResponse)response));
+        internal override void Respond(object response) =>
+            handler.Respond(context, finish is null ? (TResponse)response : finish((TResponse)response));
 
         internal override void Fail(ErrorCode error)
         {
-            if (!context.IsAnswered) handler.Fail(context, asked, finish, error);
+            if (!context.IsCompleted) handler.Fail(context, groupRequest, finish, error);
         }
 
         /// <summary>A member whose connection broke stays a member until its session ends, because it may be reconnecting.</summary>
@@ -96,14 +96,14 @@ internal abstract class GroupHandler<TRequest, TResponse>(GroupCoordinator coord
         }
 
         /// <summary>The broker is stopping, so the client must find the coordinator again.</summary>
-        public void Hurry() => Fail(ErrorCode.NotCoordinator);
+        public void CompleteEarly() => Fail(ErrorCode.NotCoordinator);
     }
 
     /// <summary>Responds with the coordinator's error, merged with the handler's own results.</summary>
-    private void Fail(RequestContext context, TRequest asked, Func<TResponse?, TResponse>? finish, ErrorCode error)
+    private void Fail(RequestContext context, TRequest groupRequest, Func<TResponse?, TResponse>? finish, ErrorCode error)
     {
-        context.Note(error);
-        if (Refuse(context, asked, error) is { } response) context.Respond(finish is null ? response : finish(response));
+        context.RecordError(error);
+        if (BuildErrorResponse(context, groupRequest, error) is { } response) context.Respond(finish is null ? response : finish(response));
         else context.CloseConnection();
     }
 }

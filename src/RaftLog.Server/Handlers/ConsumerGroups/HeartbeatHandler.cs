@@ -22,16 +22,16 @@ internal sealed class HeartbeatHandler(IAuthorizer authorizer, GroupCoordinator 
             return;
         }
 
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest asked, in DecisionTime now) => machine.DecideHeartbeat(caller, asked, now),
+            static (GroupMachine machine, in GroupCaller caller, HeartbeatRequest requested, in DecisionTime now) => machine.DecideHeartbeat(caller, requested, now),
             appendsNothing: true);
     }
 
     /// <inheritdoc/>
-    protected override HeartbeatResponse Refuse(RequestContext context, HeartbeatRequest request, ErrorCode error) =>
+    protected override HeartbeatResponse BuildErrorResponse(RequestContext context, HeartbeatRequest request, ErrorCode error) =>
         // As in Kafka, a loading coordinator reports no error: it knows of no rebalance, so the member keeps its generation.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.None : error };
 

@@ -30,15 +30,15 @@ internal sealed class JoinGroupHandler(IAuthorizer authorizer, GroupCoordinator 
 
         // Copy the metadata: the group retains it, and the frame's buffer is reused after this returns.
         foreach (var protocol in request.Protocols) protocol.Metadata = protocol.Metadata.ToArray();
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest asked, in DecisionTime now) => machine.DecideJoin(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, JoinGroupRequest requested, in DecisionTime now) => machine.DecideJoin(caller, requested, now));
     }
 
     /// <inheritdoc/>
-    protected override JoinGroupResponse Refuse(RequestContext context, JoinGroupRequest request, ErrorCode error) =>
+    protected override JoinGroupResponse BuildErrorResponse(RequestContext context, JoinGroupRequest request, ErrorCode error) =>
         new() { ErrorCode = error, MemberId = request.MemberId, GenerationId = NoGeneration, ProtocolName = "" };
 
     /// <inheritdoc/>

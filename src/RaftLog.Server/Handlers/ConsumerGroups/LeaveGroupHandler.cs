@@ -22,15 +22,15 @@ internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator
             return;
         }
 
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest asked, in DecisionTime now) => machine.DecideLeave(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest requested, in DecisionTime now) => machine.DecideLeave(caller, requested, now));
     }
 
     /// <inheritdoc/>
-    protected override LeaveGroupResponse Refuse(RequestContext context, LeaveGroupRequest request, ErrorCode error) => new() { ErrorCode = error };
+    protected override LeaveGroupResponse BuildErrorResponse(RequestContext context, LeaveGroupRequest request, ErrorCode error) => new() { ErrorCode = error };
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(LeaveGroupResponse response) =>

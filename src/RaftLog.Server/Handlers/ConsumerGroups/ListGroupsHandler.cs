@@ -17,24 +17,24 @@ internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, ListGroupsRequest request)
     {
-        var shards = coordinator.Led.ToList();
-        var all = new GroupFanOut<object>(coordinator, context, shards.Count, rows => Answer(context, request, rows));
-        for (var i = 0; i < shards.Count; i++) all.Ask(i, shards[i], static (machine, caller) => machine.DecideList(caller), static error => error);
-        all.Start();
+        var shards = coordinator.LeaderShards.ToList();
+        var fanOut = new GroupFanOut<object>(coordinator, context, shards.Count, rows => Respond(context, request, rows));
+        for (var i = 0; i < shards.Count; i++) fanOut.AddCall(i, shards[i], static (machine, caller) => machine.DecideList(caller), static error => error);
+        fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override ListGroupsResponse Refuse(RequestContext context, ListGroupsRequest request, ErrorCode error) => new() { ErrorCode = error };
+    protected override ListGroupsResponse BuildErrorResponse(RequestContext context, ListGroupsRequest request, ErrorCode error) => new() { ErrorCode = error };
 
     private static bool Passes(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 
-    private void Answer(RequestContext context, ListGroupsRequest request, object[] rows)
+    private void Respond(RequestContext context, ListGroupsRequest request, object[] rows)
     {
         // Ignore NOT_COORDINATOR: the new leader lists those groups. Any other error, such as a loading shard, would make the list incomplete.
         var response = new ListGroupsResponse();
         if (rows.OfType<ErrorCode>().FirstOrDefault(static error => error != ErrorCode.NotCoordinator) is var error and not ErrorCode.None)
         {
-            context.Note(error);
+            context.RecordError(error);
             response.ErrorCode = error;
             context.Respond(response);
             return;
@@ -42,11 +42,11 @@ internal sealed class ListGroupsHandler(IAuthorizer authorizer, GroupCoordinator
 
         var states = request.StatesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
         var types = request.TypesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var seesAll = authorizer.AllowsCluster(context, AclOperation.Describe, OnDenial.AskForOther);
+        var mayDescribeAll = authorizer.AllowsCluster(context, AclOperation.Describe, OnDenial.TryAlternative);
         foreach (var group in rows.OfType<List<ListGroupsResponse.ListedGroup>>().SelectMany(static group => group))
         {
             if (!Passes(states, group.GroupState) || !Passes(types, group.GroupType)) continue;
-            if (seesAll || authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId, OnDenial.LeaveOut))
+            if (mayDescribeAll || authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId, OnDenial.Omit))
                 response.Groups.Add(group);
         }
 

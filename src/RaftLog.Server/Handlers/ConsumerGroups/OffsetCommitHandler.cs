@@ -32,18 +32,18 @@ internal sealed class OffsetCommitHandler(
         }
 
         var commit = new FilteredOffsetCommit(authorizer, cluster, context, request, hasTopicIds: context.Version >= TopicIdsFromVersion);
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             commit.Accepted,
-            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest asked, in DecisionTime now) => machine.DecideOffsetCommit(caller, asked, now),
+            static (GroupMachine machine, in GroupCaller caller, OffsetCommitRequest requested, in DecisionTime now) => machine.DecideOffsetCommit(caller, requested, now),
             commit.Merge,
             isNeeded: commit.Accepted.Topics.Count > 0);
     }
 
     /// <inheritdoc/>
-    protected override OffsetCommitResponse Refuse(RequestContext context, OffsetCommitRequest request, ErrorCode error) =>
-        FilteredOffsetCommit.Refusal(request, error);
+    protected override OffsetCommitResponse BuildErrorResponse(RequestContext context, OffsetCommitRequest request, ErrorCode error) =>
+        FilteredOffsetCommit.ErrorResponse(request, error);
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetCommitResponse response) => response.Topics

@@ -26,17 +26,17 @@ internal sealed class OffsetDeleteHandler(
             return;
         }
 
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             Accepted(context, request, out var outcomes),
-            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest asked, in DecisionTime _) => machine.DecideOffsetDelete(caller, asked),
-            answer => Merge(request, outcomes, answer),
+            static (GroupMachine machine, in GroupCaller caller, OffsetDeleteRequest requested, in DecisionTime _) => machine.DecideOffsetDelete(caller, requested),
+            result => Merge(request, outcomes, result),
             isNeeded: true);
     }
 
     /// <inheritdoc/>
-    protected override OffsetDeleteResponse Refuse(RequestContext context, OffsetDeleteRequest request, ErrorCode error) => new() { ErrorCode = error };
+    protected override OffsetDeleteResponse BuildErrorResponse(RequestContext context, OffsetDeleteRequest request, ErrorCode error) => new() { ErrorCode = error };
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(OffsetDeleteResponse response) => response.ErrorCode != ErrorCode.None
@@ -52,13 +52,13 @@ internal sealed class OffsetDeleteHandler(
         if (decided is null || decided.ErrorCode != ErrorCode.None) return decided ?? new OffsetDeleteResponse();
         var rest = decided.Topics.SelectMany(static topic => topic.Partitions).GetEnumerator();
         var response = new OffsetDeleteResponse();
-        var place = 0;
+        var index = 0;
         foreach (var topic in request.Topics)
         {
             var rows = new OffsetDeleteResponse.Topic { Name = topic.Name };
             foreach (var partition in topic.Partitions)
             {
-                var outcome = outcomes[place++];
+                var outcome = outcomes[index++];
                 if (outcome == ErrorCode.None && rest.MoveNext()) outcome = rest.Current.ErrorCode;
                 rows.Partitions.Add(new OffsetDeleteResponse.Partition { PartitionIndex = partition.PartitionIndex, ErrorCode = outcome });
             }

@@ -25,14 +25,14 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
     /// <inheritdoc/>
     protected override void Handle(RequestContext context, OffsetFetchRequest request)
     {
-        var asked = GroupsOf(context, request);
-        var all = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, asked.Count, rows => Answer(context, request, rows));
-        for (var i = 0; i < asked.Count; i++) Ask(context, all, i, asked[i], request.RequireStable);
-        all.Start();
+        var requested = GroupsOf(context, request);
+        var fanOut = new GroupFanOut<OffsetFetchResponse.Group>(coordinator, context, requested.Count, rows => Respond(context, request, rows));
+        for (var i = 0; i < requested.Count; i++) AddGroup(context, fanOut, i, requested[i], request.RequireStable);
+        fanOut.Start();
     }
 
     /// <inheritdoc/>
-    protected override OffsetFetchResponse Refuse(RequestContext context, OffsetFetchRequest request, ErrorCode error) =>
+    protected override OffsetFetchResponse BuildErrorResponse(RequestContext context, OffsetFetchRequest request, ErrorCode error) =>
         ResponseOf(context, request, [.. GroupsOf(context, request).Select(group => Failed(group, error))]);
 
     /// <summary>Returns the requested groups. Before v8 there is a single group, in top-level fields.</summary>
@@ -102,60 +102,60 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
         };
     }
 
-    private static void Answer(RequestContext context, OffsetFetchRequest request, OffsetFetchResponse.Group[] rows)
+    private static void Respond(RequestContext context, OffsetFetchRequest request, OffsetFetchResponse.Group[] rows)
     {
-        foreach (var row in rows) context.Note(row.ErrorCode);
+        foreach (var row in rows) context.RecordError(row.ErrorCode);
         context.Respond(ResponseOf(context, request, rows));
     }
 
-    private void Ask(RequestContext context, GroupFanOut<OffsetFetchResponse.Group> all, int place, OffsetFetchRequest.Group group, bool requireStable)
+    private void AddGroup(RequestContext context, GroupFanOut<OffsetFetchResponse.Group> fanOut, int index, OffsetFetchRequest.Group group, bool requireStable)
     {
         if (!authorizer.AllowsGroup(context, AclOperation.Describe, group.GroupId))
         {
-            all.Know(place, Failed(group, ErrorCode.GroupAuthorizationFailed));
+            fanOut.SetResult(index, Failed(group, ErrorCode.GroupAuthorizationFailed));
             return;
         }
 
         var image = cluster.Image;
-        var refused = new Dictionary<int, OffsetFetchResponse.TopicsRow>();
+        var rejected = new Dictionary<int, OffsetFetchResponse.TopicsRow>();
         var accepted = new OffsetFetchRequest.Group
         {
             GroupId = group.GroupId,
             MemberId = group.MemberId,
             MemberEpoch = group.MemberEpoch,
-            Topics = group.Topics is null ? null : Accepted(context, image, group.Topics, refused),
+            Topics = group.Topics is null ? null : Accepted(context, image, group.Topics, rejected),
         };
-        all.Ask(
-            place,
+        fanOut.AddCall(
+            index,
             group.GroupId,
             (machine, caller) => machine.DecideOffsetFetch(caller, accepted, requireStable),
             error => Failed(group, error),
-            row => Finish(context, image, group, refused, row));
+            row => Finish(context, image, group, rejected, row));
     }
 
     /// <summary>
     /// Returns the topics to pass to the coordinator, with names resolved. Unknown ids and unauthorized topics go into <c>refused</c>.
     /// </summary>
     private List<OffsetFetchRequest.TopicsRow> Accepted(
-        RequestContext context, MetadataImage image, List<OffsetFetchRequest.TopicsRow> asked, Dictionary<int, OffsetFetchResponse.TopicsRow> refused)
+        RequestContext context, MetadataImage image, List<OffsetFetchRequest.TopicsRow> requested, Dictionary<int, OffsetFetchResponse.TopicsRow> rejected)
     {
         var accepted = new List<OffsetFetchRequest.TopicsRow>();
-        for (var i = 0; i < asked.Count; i++)
+        for (var i = 0; i < requested.Count; i++)
         {
-            var name = asked[i].Name;
+            var name = requested[i].Name;
             if (context.Version >= TopicIdsFromVersion)
             {
-                if (!image.TryGetTopic(asked[i].TopicId, out var topic))
+                if (!image.TryGetTopic(requested[i].TopicId, out var topic))
                 {
-                    refused.Add(i, FailedTopic(asked[i], ErrorCode.UnknownTopicId));
+                    rejected.Add(i, FailedTopic(requested[i], ErrorCode.UnknownTopicId));
                     continue;
                 }
 
                 name = topic.Name;
             }
 
-            if (MayDescribe(context, name)) accepted.Add(new OffsetFetchRequest.TopicsRow { Name = name, TopicId = asked[i].TopicId, PartitionIndexes = asked[i].PartitionIndexes });
-            else refused.Add(i, FailedTopic(asked[i], ErrorCode.TopicAuthorizationFailed));
+            if (MayDescribe(context, name)) accepted.Add(new OffsetFetchRequest.TopicsRow { Name = name, TopicId = requested[i].TopicId, PartitionIndexes = requested[i].PartitionIndexes });
+            else rejected.Add(i, FailedTopic(requested[i], ErrorCode.TopicAuthorizationFailed));
         }
 
         return accepted;
@@ -167,14 +167,14 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
     private OffsetFetchResponse.Group Finish(
         RequestContext context,
         MetadataImage image,
-        OffsetFetchRequest.Group asked,
-        Dictionary<int, OffsetFetchResponse.TopicsRow> refused,
+        OffsetFetchRequest.Group requested,
+        Dictionary<int, OffsetFetchResponse.TopicsRow> rejected,
         OffsetFetchResponse.Group decided)
     {
         if (decided.ErrorCode != ErrorCode.None) return decided;
-        if (asked.Topics is null)
+        if (requested.Topics is null)
         {
-            decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnDenial.LeaveOut));
+            decided.Topics.RemoveAll(topic => !MayDescribe(context, topic.Name, OnDenial.Omit));
             if (context.Version < TopicIdsFromVersion) return decided;
 
             // Omit deleted topics: they have no id, and this version cannot return names.
@@ -183,12 +183,12 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
             return decided;
         }
 
-        if (refused.Count == 0) return decided;
+        if (rejected.Count == 0) return decided;
         var rest = decided.Topics.GetEnumerator();
         var topics = new List<OffsetFetchResponse.TopicsRow>();
-        for (var i = 0; i < asked.Topics.Count; i++)
+        for (var i = 0; i < requested.Topics.Count; i++)
         {
-            if (refused.TryGetValue(i, out var row)) topics.Add(row);
+            if (rejected.TryGetValue(i, out var row)) topics.Add(row);
             else if (rest.MoveNext()) topics.Add(rest.Current);
         }
 
@@ -196,6 +196,6 @@ internal sealed class OffsetFetchHandler(IAuthorizer authorizer, IClusterMetadat
         return decided;
     }
 
-    private bool MayDescribe(RequestContext context, string topic, OnDenial onRefusal = OnDenial.Fail) =>
-        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onRefusal);
+    private bool MayDescribe(RequestContext context, string topic, OnDenial onDenial = OnDenial.Fail) =>
+        authorizer.AllowsTopic(context, AclOperation.Describe, topic, onDenial);
 }

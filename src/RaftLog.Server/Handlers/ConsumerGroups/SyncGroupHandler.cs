@@ -27,15 +27,15 @@ internal sealed class SyncGroupHandler(IAuthorizer authorizer, GroupCoordinator 
 
         // Copy the assignments: the group retains them, and the frame's buffer is reused.
         foreach (var row in request.Assignments) row.Assignment = row.Assignment.ToArray();
-        Ask(
+        PostToCoordinator(
             context,
             request.GroupId,
             request,
-            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest asked, in DecisionTime now) => machine.DecideSync(caller, asked, now));
+            static (GroupMachine machine, in GroupCaller caller, SyncGroupRequest requested, in DecisionTime now) => machine.DecideSync(caller, requested, now));
     }
 
     /// <inheritdoc/>
-    protected override SyncGroupResponse Refuse(RequestContext context, SyncGroupRequest request, ErrorCode error) =>
+    protected override SyncGroupResponse BuildErrorResponse(RequestContext context, SyncGroupRequest request, ErrorCode error) =>
         // A loading coordinator has lost the rebalance state, so the member must rejoin. Clients do not expect COORDINATOR_LOAD_IN_PROGRESS here.
         new() { ErrorCode = error == ErrorCode.CoordinatorLoadInProgress ? ErrorCode.RebalanceInProgress : error };
 

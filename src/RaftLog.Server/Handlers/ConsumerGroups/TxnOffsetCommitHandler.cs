@@ -38,18 +38,18 @@ internal sealed class TxnOffsetCommitHandler(
         var commit = new FilteredOffsetCommit(authorizer, cluster, context, CommitOf(request), hasTopicIds: false);
         if (commit.Accepted.Topics.Count == 0)
         {
-            Answer(context, ResponseOf(commit.Merge(null)));
+            Respond(context, ResponseOf(commit.Merge(null)));
             return;
         }
 
         var call = new Commit(this, transactions, context, request, commit);
-        context.Pend(call);
+        context.SetPendingWork(call);
         Groups.Post(request.GroupId, call);
     }
 
     /// <inheritdoc/>
-    protected override TxnOffsetCommitResponse Refuse(RequestContext context, TxnOffsetCommitRequest request, ErrorCode error) =>
-        ResponseOf(FilteredOffsetCommit.Refusal(CommitOf(request), error));
+    protected override TxnOffsetCommitResponse BuildErrorResponse(RequestContext context, TxnOffsetCommitRequest request, ErrorCode error) =>
+        ResponseOf(FilteredOffsetCommit.ErrorResponse(CommitOf(request), error));
 
     /// <inheritdoc/>
     protected override ErrorCode ErrorOf(TxnOffsetCommitResponse response) => response.Topics
@@ -87,7 +87,7 @@ internal sealed class TxnOffsetCommitHandler(
 
     private ErrorCode Check(RequestContext context, TxnOffsetCommitRequest request)
     {
-        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return ErrorCode.TransactionalIdAuthorizationFailed;
         if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return ErrorCode.GroupAuthorizationFailed;
         return request.GroupId.Length == 0 ? ErrorCode.InvalidGroupId : ErrorCode.None;
     }
@@ -100,7 +100,7 @@ internal sealed class TxnOffsetCommitHandler(
             // The offsets commit or abort with their transaction, whether or not the producer gets this response.
         }
 
-        public void Hurry() => Fail(ErrorCode.NotCoordinator);
+        public void CompleteEarly() => Fail(ErrorCode.NotCoordinator);
 
         internal override Task<ErrorCode> VerifyAsync(TopicPartition partition) => transactions.JoinAsync(
             TransactionalId, ProducerId, ProducerEpoch, [partition], adds: context.Version >= AddsPartitionFromVersion);
@@ -108,11 +108,11 @@ internal sealed class TxnOffsetCommitHandler(
         internal override GroupDecision Decide(GroupMachine machine, in DecisionTime now) =>
             machine.DecideTransactionalCommit(GroupCallers.Caller(this, context), commit.Accepted, now);
 
-        internal override void Answer(object response) => handler.Answer(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
+        internal override void Respond(object response) => handler.Respond(context, ResponseOf(commit.Merge((OffsetCommitResponse)response)));
 
         internal override void Fail(ErrorCode error)
         {
-            if (!context.IsAnswered) Answer(FilteredOffsetCommit.Refusal(commit.Accepted, error));
+            if (!context.IsCompleted) Respond(FilteredOffsetCommit.ErrorResponse(commit.Accepted, error));
         }
     }
 }

@@ -24,24 +24,24 @@ internal sealed class AddOffsetsToTxnHandler(
     : AsyncRequestHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<AddOffsetsToTxnResponse> AnswerAsync(RequestContext context, AddOffsetsToTxnRequest request)
+    protected override async Task<AddOffsetsToTxnResponse> ProcessAsync(RequestContext context, AddOffsetsToTxnRequest request)
     {
-        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
-        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return Refuse(context, request, ErrorCode.GroupAuthorizationFailed);
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId)) return BuildErrorResponse(context, request, ErrorCode.GroupAuthorizationFailed);
 
         // Producers look for the group's coordinator only after this, so the topic may have to be created.
-        var (homes, error) = await groups.LocateAsync([request.GroupId]);
-        if (error != ErrorCode.None) return Refuse(context, request, error);
-        var partition = new TopicPartition(TopicNames.ConsumerOffsets, homes[0].Partition);
+        var (offsetsPartitions, error) = await groups.LocateAsync([request.GroupId]);
+        if (error != ErrorCode.None) return BuildErrorResponse(context, request, error);
+        var partition = new TopicPartition(TopicNames.ConsumerOffsets, offsetsPartitions[0].Partition);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
-        var answer = await transactions.Coordinator.DecideAsync(new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true));
-        return answer.Error == ErrorCode.None ? new AddOffsetsToTxnResponse() : Refuse(context, request, answer.Error);
+        var response = await transactions.Coordinator.DecideAsync(new JoinTransaction(request.TransactionalId, producer, [partition], Adds: true));
+        return response.Error == ErrorCode.None ? new AddOffsetsToTxnResponse() : BuildErrorResponse(context, request, response.Error);
     }
 
     /// <inheritdoc/>
-    protected override AddOffsetsToTxnResponse Refuse(RequestContext context, AddOffsetsToTxnRequest request, ErrorCode error)
+    protected override AddOffsetsToTxnResponse BuildErrorResponse(RequestContext context, AddOffsetsToTxnRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new AddOffsetsToTxnResponse { ErrorCode = error };
     }
 }

@@ -26,34 +26,34 @@ internal sealed class AddPartitionsToTxnHandler(
     ILogger logger)
     : AsyncRequestHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(logger)
 {
-    private const short OfBrokersFromVersion = 4;
+    private const short InterBrokerFromVersion = 4;
 
     /// <inheritdoc/>
-    protected override async Task<AddPartitionsToTxnResponse> AnswerAsync(RequestContext context, AddPartitionsToTxnRequest request)
+    protected override async Task<AddPartitionsToTxnResponse> ProcessAsync(RequestContext context, AddPartitionsToTxnRequest request)
     {
-        if (context.Version < OfBrokersFromVersion)
+        if (context.Version < InterBrokerFromVersion)
         {
-            return Producers.MayUse(authorizer, transactions, context, request.V3AndBelowTransactionalId)
-                ? new AddPartitionsToTxnResponse { ResultsByTopicV3AndBelow = await JoinAsync(context, OnlyOneOf(request)) }
-                : Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+            return Producers.MayUseTransactionalId(authorizer, transactions, context, request.V3AndBelowTransactionalId)
+                ? new AddPartitionsToTxnResponse { ResultsByTopicV3AndBelow = await JoinAsync(context, SingleTransactionOf(request)) }
+                : BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         }
 
-        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction)) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!transactions.IsOffered) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!authorizer.AllowsCluster(context, AclOperation.ClusterAction)) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!transactions.IsEnabled) return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var response = new AddPartitionsToTxnResponse();
-        foreach (var asked in request.Transactions)
-            response.ResultsByTransaction.Add(new() { TransactionalId = asked.TransactionalId, TopicResults = await JoinAsync(context, asked) });
+        foreach (var requested in request.Transactions)
+            response.ResultsByTransaction.Add(new() { TransactionalId = requested.TransactionalId, TopicResults = await JoinAsync(context, requested) });
         return response;
     }
 
     /// <inheritdoc/>
-    protected override AddPartitionsToTxnResponse Refuse(RequestContext context, AddPartitionsToTxnRequest request, ErrorCode error)
+    protected override AddPartitionsToTxnResponse BuildErrorResponse(RequestContext context, AddPartitionsToTxnRequest request, ErrorCode error)
     {
-        context.Note(error);
-        return context.Version < OfBrokersFromVersion ? new() { ResultsByTopicV3AndBelow = ResultsOf(OnlyOneOf(request), _ => error) } : new() { ErrorCode = error };
+        context.RecordError(error);
+        return context.Version < InterBrokerFromVersion ? new() { ResultsByTopicV3AndBelow = ResultsOf(SingleTransactionOf(request), _ => error) } : new() { ErrorCode = error };
     }
 
-    private static Transaction OnlyOneOf(AddPartitionsToTxnRequest request) => new()
+    private static Transaction SingleTransactionOf(AddPartitionsToTxnRequest request) => new()
     {
         TransactionalId = request.V3AndBelowTransactionalId,
         ProducerId = request.V3AndBelowProducerId,
@@ -61,33 +61,33 @@ internal sealed class AddPartitionsToTxnHandler(
         Topics = request.V3AndBelowTopics,
     };
 
-    private static List<TopicResult> ResultsOf(Transaction asked, Func<TopicPartition, ErrorCode> errorOf) => asked.Topics.ConvertAll(topic => new TopicResult
+    private static List<TopicResult> ResultsOf(Transaction requested, Func<TopicPartition, ErrorCode> errorOf) => requested.Topics.ConvertAll(topic => new TopicResult
     {
         Name = topic.Name,
         ResultsByPartition = topic.Partitions.ConvertAll(index =>
             new AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult { PartitionIndex = index, PartitionErrorCode = errorOf(new(topic.Name, index)) }),
     });
 
-    private async Task<List<TopicResult>> JoinAsync(RequestContext context, Transaction asked)
+    private async Task<List<TopicResult>> JoinAsync(RequestContext context, Transaction requested)
     {
         var image = cluster.Image;
-        List<TopicPartition> partitions = [.. asked.Topics.SelectMany(static topic => topic.Partitions, static (topic, index) => new TopicPartition(topic.Name, index)).Distinct()];
-        var refused = new Dictionary<TopicPartition, ErrorCode>();
+        List<TopicPartition> partitions = [.. requested.Topics.SelectMany(static topic => topic.Partitions, static (topic, index) => new TopicPartition(topic.Name, index)).Distinct()];
+        var rejected = new Dictionary<TopicPartition, ErrorCode>();
         foreach (var partition in partitions)
         {
-            if (Check(context, image, partition) is var error and not ErrorCode.None) context.Note(refused[partition] = error);
+            if (Check(context, image, partition) is var error and not ErrorCode.None) context.RecordError(rejected[partition] = error);
         }
 
-        if (refused.Count > 0) return ResultsOf(asked, partition => refused.GetValueOrDefault(partition, ErrorCode.OperationNotAttempted));
-        var producer = new ProducerIdentity(asked.ProducerId, asked.ProducerEpoch);
-        var answer = await transactions.Coordinator.DecideAsync(new JoinTransaction(asked.TransactionalId, producer, partitions, Adds: !asked.VerifyOnly));
-        context.Note(answer.Error);
-        return ResultsOf(asked, _ => answer.Error);
+        if (rejected.Count > 0) return ResultsOf(requested, partition => rejected.GetValueOrDefault(partition, ErrorCode.OperationNotAttempted));
+        var producer = new ProducerIdentity(requested.ProducerId, requested.ProducerEpoch);
+        var response = await transactions.Coordinator.DecideAsync(new JoinTransaction(requested.TransactionalId, producer, partitions, Adds: !requested.VerifyOnly));
+        context.RecordError(response.Error);
+        return ResultsOf(requested, _ => response.Error);
     }
 
     private ErrorCode Check(RequestContext context, MetadataImage image, TopicPartition partition)
     {
-        var mayWrite = context.Version >= OfBrokersFromVersion
+        var mayWrite = context.Version >= InterBrokerFromVersion
             || (!TopicNames.IsInternal(partition.Topic) && authorizer.AllowsTopic(context, AclOperation.Write, partition.Topic));
         if (!mayWrite) return ErrorCode.TopicAuthorizationFailed;
         return image.TryGetGroup(partition, out _) ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition;

@@ -24,7 +24,7 @@ internal sealed class DescribeTransactionsHandler(
     private const int LookupsMax = 256;
 
     /// <inheritdoc/>
-    protected override async Task<DescribeTransactionsResponse> AnswerAsync(RequestContext context, DescribeTransactionsRequest request)
+    protected override async Task<DescribeTransactionsResponse> ProcessAsync(RequestContext context, DescribeTransactionsRequest request)
     {
         var response = new DescribeTransactionsResponse();
         foreach (var ids in request.TransactionalIds.Distinct().Chunk(LookupsMax))
@@ -37,12 +37,12 @@ internal sealed class DescribeTransactionsHandler(
     }
 
     /// <inheritdoc/>
-    protected override DescribeTransactionsResponse Refuse(RequestContext context, DescribeTransactionsRequest request, ErrorCode error) =>
+    protected override DescribeTransactionsResponse BuildErrorResponse(RequestContext context, DescribeTransactionsRequest request, ErrorCode error) =>
         new() { TransactionStates = request.TransactionalIds.ConvertAll(id => Failed(context, id, error)) };
 
     private static TransactionStateRow Failed(RequestContext context, string id, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new TransactionStateRow { TransactionalId = id, ErrorCode = error };
     }
 
@@ -65,7 +65,7 @@ internal sealed class DescribeTransactionsHandler(
         Topics =
         [
             .. stored.Partitions.GroupBy(static partition => partition.Topic, static partition => partition.Partition)
-                .Where(topic => authorizer.AllowsTopic(context, AclOperation.Describe, topic.Key, OnDenial.LeaveOut))
+                .Where(topic => authorizer.AllowsTopic(context, AclOperation.Describe, topic.Key, OnDenial.Omit))
                 .Select(static topic => new TopicData { Topic = topic.Key, Partitions = [.. topic] }),
         ],
     };

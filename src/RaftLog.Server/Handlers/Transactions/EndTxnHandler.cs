@@ -25,22 +25,22 @@ internal sealed class EndTxnHandler(
     private const short ProtocolV2FromVersion = 5;
 
     /// <inheritdoc/>
-    protected override async Task<EndTxnResponse> AnswerAsync(RequestContext context, EndTxnRequest request)
+    protected override async Task<EndTxnResponse> ProcessAsync(RequestContext context, EndTxnRequest request)
     {
-        if (!Producers.MayUse(authorizer, transactions, context, request.TransactionalId)) return Refuse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
+        if (!Producers.MayUseTransactionalId(authorizer, transactions, context, request.TransactionalId)) return BuildErrorResponse(context, request, ErrorCode.TransactionalIdAuthorizationFailed);
         var producer = new ProducerIdentity(request.ProducerId, request.ProducerEpoch);
         var end = new EndTransaction(request.TransactionalId, producer, request.Committed, context.Version >= ProtocolV2FromVersion);
 
         // Never resubmit a protocol v1 request: after waiting for the controller, it could end a later transaction.
         var (error, next) = await (end.IsProtocolV2 ? Producers.DecideAsync(cluster, transactions, end) : transactions.Coordinator.DecideAsync(end));
-        if (error != ErrorCode.None) return Refuse(context, request, error);
+        if (error != ErrorCode.None) return BuildErrorResponse(context, request, error);
         return end.IsProtocolV2 ? new EndTxnResponse { ProducerId = next.Id, ProducerEpoch = next.Epoch } : new EndTxnResponse();
     }
 
     /// <inheritdoc/>
-    protected override EndTxnResponse Refuse(RequestContext context, EndTxnRequest request, ErrorCode error)
+    protected override EndTxnResponse BuildErrorResponse(RequestContext context, EndTxnRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new EndTxnResponse { ErrorCode = error };
     }
 }

@@ -22,7 +22,7 @@ internal sealed class ListTransactionsHandler(
     : AsyncRequestHandler<ListTransactionsRequest, ListTransactionsResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<ListTransactionsResponse> AnswerAsync(RequestContext context, ListTransactionsRequest request)
+    protected override async Task<ListTransactionsResponse> ProcessAsync(RequestContext context, ListTransactionsRequest request)
     {
         // Filtering every id is too much work for a socket's thread.
         await Task.Yield();
@@ -32,26 +32,26 @@ internal sealed class ListTransactionsHandler(
         foreach (var (ids, error) in await transactions.Coordinator.ListAsync())
         {
             // Ignore NOT_COORDINATOR: the new leader lists those ids. Any other error, such as a loading shard, would make the list incomplete.
-            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return Refuse(context, request, error);
+            if (error is not (ErrorCode.None or ErrorCode.NotCoordinator)) return BuildErrorResponse(context, request, error);
             foreach (var (id, stored) in ids ?? [])
             {
-                if (authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.LeaveOut) && filter.Passes(stored, nowMs))
+                if (authorizer.Allows(context, AclOperation.Describe, AclResource.TransactionalId, id, OnDenial.Omit) && filter.Matches(stored, nowMs))
                     response.TransactionStates.Add(new() { TransactionalId = id, ProducerId = stored.Producer.Id, TransactionState = stored.Status.ToString() });
             }
         }
 
         if (request.TransactionalIdPattern is not { Length: > 0 } pattern) return response;
         var result = await patterns.MatchAsync(pattern, response.TransactionStates.Select(static row => row.TransactionalId));
-        if (result is not { Problem: null }) return Refuse(context, request, result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression);
+        if (result is not { Problem: null }) return BuildErrorResponse(context, request, result is null ? ErrorCode.CoordinatorLoadInProgress : ErrorCode.InvalidRegularExpression);
         var matches = result.Names.ToHashSet(StringComparer.Ordinal);
         response.TransactionStates.RemoveAll(row => !matches.Contains(row.TransactionalId));
         return response;
     }
 
     /// <inheritdoc/>
-    protected override ListTransactionsResponse Refuse(RequestContext context, ListTransactionsRequest request, ErrorCode error)
+    protected override ListTransactionsResponse BuildErrorResponse(RequestContext context, ListTransactionsRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return new ListTransactionsResponse { ErrorCode = error };
     }
 }

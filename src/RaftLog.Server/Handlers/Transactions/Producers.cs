@@ -14,8 +14,8 @@ internal static class Producers
     /// True if transactions are enabled and the client may write with this transactional id. Otherwise callers return
     /// TRANSACTIONAL_ID_AUTHORIZATION_FAILED.
     /// </summary>
-    internal static bool MayUse(IAuthorizer authorizer, TransactionService transactions, RequestContext context, string transactionalId) =>
-        transactions.IsOffered && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
+    internal static bool MayUseTransactionalId(IAuthorizer authorizer, TransactionService transactions, RequestContext context, string transactionalId) =>
+        transactions.IsEnabled && authorizer.Allows(context, AclOperation.Write, AclResource.TransactionalId, transactionalId);
 
     /// <summary>
     /// Allocates a producer id. Controller failures (failover, full disk, timeout) become COORDINATOR_LOAD_IN_PROGRESS, which Kafka also returns when
@@ -41,9 +41,9 @@ internal static class Producers
     internal static async Task<TransactionResponse> DecideAsync(IClusterMetadata cluster, TransactionService transactions, TransactionRequest request)
     {
         var coordinator = transactions.Coordinator;
-        var answer = await coordinator.DecideAsync(request);
-        if (answer.Error != ErrorCode.CoordinatorLoadInProgress) return answer;
+        var response = await coordinator.DecideAsync(request);
+        if (response.Error != ErrorCode.CoordinatorLoadInProgress) return response;
         var (spare, error) = await NextIdAsync(cluster);
-        return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionResponse.Refused(error);
+        return error == ErrorCode.None ? await coordinator.DecideAsync(request with { SpareProducerId = spare }) : TransactionResponse.Rejected(error);
     }
 }

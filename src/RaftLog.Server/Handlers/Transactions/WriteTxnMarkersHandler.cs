@@ -26,20 +26,20 @@ internal sealed class WriteTxnMarkersHandler(
     : AsyncRequestHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(logger)
 {
     /// <inheritdoc/>
-    protected override async Task<WriteTxnMarkersResponse> AnswerAsync(RequestContext context, WriteTxnMarkersRequest request)
+    protected override async Task<WriteTxnMarkersResponse> ProcessAsync(RequestContext context, WriteTxnMarkersRequest request)
     {
-        var isAllowed = authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.AskForOther)
+        var isAllowed = authorizer.AllowsCluster(context, AclOperation.ClusterAction, OnDenial.TryAlternative)
             || authorizer.AllowsCluster(context, AclOperation.Alter);
-        if (!isAllowed) return Refuse(context, request, ErrorCode.ClusterAuthorizationFailed);
-        if (!transactions.IsOffered) return Refuse(context, request, ErrorCode.UnsupportedForMessageFormat);
+        if (!isAllowed) return BuildErrorResponse(context, request, ErrorCode.ClusterAuthorizationFailed);
+        if (!transactions.IsEnabled) return BuildErrorResponse(context, request, ErrorCode.UnsupportedForMessageFormat);
 
         var response = ResponseOf(request, ErrorCode.None);
-        foreach (var (asked, result) in request.Markers.Zip(response.Markers))
+        foreach (var (requested, result) in request.Markers.Zip(response.Markers))
         {
             foreach (var (topic, row) in result.Topics.SelectMany(static topic => topic.Partitions, static (topic, row) => (topic.Name, row)))
             {
-                row.ErrorCode = await AbortAsync(asked, new TopicPartition(topic, row.PartitionIndex));
-                context.Note(row.ErrorCode);
+                row.ErrorCode = await AbortAsync(requested, new TopicPartition(topic, row.PartitionIndex));
+                context.RecordError(row.ErrorCode);
             }
         }
 
@@ -47,9 +47,9 @@ internal sealed class WriteTxnMarkersHandler(
     }
 
     /// <inheritdoc/>
-    protected override WriteTxnMarkersResponse Refuse(RequestContext context, WriteTxnMarkersRequest request, ErrorCode error)
+    protected override WriteTxnMarkersResponse BuildErrorResponse(RequestContext context, WriteTxnMarkersRequest request, ErrorCode error)
     {
-        context.Note(error);
+        context.RecordError(error);
         return ResponseOf(request, error);
     }
 
@@ -66,11 +66,11 @@ internal sealed class WriteTxnMarkersHandler(
         }),
     };
 
-    private async Task<ErrorCode> AbortAsync(WriteTxnMarkersRequest.WritableTxnMarker asked, TopicPartition partition)
+    private async Task<ErrorCode> AbortAsync(WriteTxnMarkersRequest.WritableTxnMarker requested, TopicPartition partition)
     {
-        if (asked.TransactionResult || asked.ProducerId < 0 || asked.ProducerEpoch < 0) return ErrorCode.InvalidRequest;
+        if (requested.TransactionResult || requested.ProducerId < 0 || requested.ProducerEpoch < 0) return ErrorCode.InvalidRequest;
         if (!cluster.Image.TryGetGroup(partition, out var group)) return ErrorCode.UnknownTopicOrPartition;
-        var marker = new TransactionMarker(ControlRecordType.Abort, asked.ProducerId, asked.ProducerEpoch, asked.CoordinatorEpoch, calendar.GetUtcNow().ToUnixTimeMilliseconds());
+        var marker = new TransactionMarker(ControlRecordType.Abort, requested.ProducerId, requested.ProducerEpoch, requested.CoordinatorEpoch, calendar.GetUtcNow().ToUnixTimeMilliseconds());
         return await transactions.Markers.AppendAsync(group, marker, MarkerKind.Forced);
     }
 }

@@ -20,12 +20,12 @@ internal sealed class BrokerRegistration(
 {
     private BrokerImage? _broker;
     private Task _loop = Task.CompletedTask;
-    private int _answer = (int)BrokerHeartbeatStatus.Unknown;
+    private int _status = (int)BrokerHeartbeatStatus.Unknown;
     private long _lastResponse = time.GetTimestamp();
     private volatile bool _isLeaving;
 
     /// <summary>This broker's status in the last heartbeat response.</summary>
-    internal BrokerHeartbeatStatus Standing => (BrokerHeartbeatStatus)Volatile.Read(ref _answer);
+    internal BrokerHeartbeatStatus Status => (BrokerHeartbeatStatus)Volatile.Read(ref _status);
 
     /// <summary>True when no controller has responded for longer than a failover takes. Never true for a broker without peers.</summary>
     internal bool IsControllerUnreachable => peers is not null && TimeSinceResponse >= options.ControllerTimeout;
@@ -42,20 +42,20 @@ internal sealed class BrokerRegistration(
     internal async Task RegisterAsync(BrokerImage broker, CancellationToken cancellationToken)
     {
         _broker = broker;
-        long? refusedSince = null;
+        long? rejectedSince = null;
         while (true)
         {
             var result = await TryRegisterAsync(cancellationToken);
             if (result.Succeeded) return;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration) refusedSince ??= time.GetTimestamp();
-            else if (result.Error != ErrorCode.NotController) throw Refused(result);
-            if (refusedSince is { } since && time.GetElapsedTime(since) > options.DuplicatePatience) throw Refused(result);
+            if (result.Error == ErrorCode.DuplicateBrokerRegistration) rejectedSince ??= time.GetTimestamp();
+            else if (result.Error != ErrorCode.NotController) throw RejectionError(result);
+            if (rejectedSince is { } since && time.GetElapsedTime(since) > options.DuplicateRegistrationTimeout) throw RejectionError(result);
             await Task.Delay(options.RetryInterval, time, cancellationToken);
         }
     }
 
     /// <summary>Sends periodic heartbeats until <paramref name="cancellationToken"/> is cancelled.</summary>
-    internal void StartBeating(CancellationToken cancellationToken) => _loop = Task.Run(() => BeatAsync(cancellationToken), CancellationToken.None);
+    internal void StartHeartbeats(CancellationToken cancellationToken) => _loop = Task.Run(() => RunHeartbeatsAsync(cancellationToken), CancellationToken.None);
 
     /// <summary>Completes when the heartbeat loop has stopped.</summary>
     internal Task StoppedAsync() => _loop;
@@ -65,36 +65,36 @@ internal sealed class BrokerRegistration(
     internal Task LeaveAsync(CancellationToken cancellationToken)
     {
         _isLeaving = true;
-        return BeatOnceAsync(options.AskPatience, cancellationToken);
+        return SendHeartbeatAsync(options.RequestTimeout, cancellationToken);
     }
 
-    private async Task BeatOnceAsync(TimeSpan patience, CancellationToken cancellationToken)
+    private async Task SendHeartbeatAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var beat = new BrokerHeartbeatMessage(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
-        var answer = await calls.AskAsync(PeerCallKind.BrokerHeartbeat, beat.Encode(), patience, cancellationToken);
-        if (answer.Answer.IsEmpty) throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
+        var heartbeat = new BrokerHeartbeatMessage(self.NodeUuid, self.Incarnation, applied(), _isLeaving) { Clock = time.GetUtcNow() };
+        var response = await calls.CallAsync(PeerCallKind.BrokerHeartbeat, heartbeat.Encode(), timeout, cancellationToken);
+        if (response.Response.IsEmpty) throw new MetadataUnavailableException(ErrorCode.UnknownServerError);
         Volatile.Write(ref _lastResponse, time.GetTimestamp());
-        Volatile.Write(ref _answer, answer.Answer.Span[0]);
-        if (applied() >= answer.Index) peers?.ForgetHeard();
+        Volatile.Write(ref _status, response.Response.Span[0]);
+        if (applied() >= response.Index) peers?.ClearDiscovered();
     }
 
-    private async Task BeatAsync(CancellationToken cancellationToken)
+    private async Task RunHeartbeatsAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
             try
             {
-                await BeatOnceAsync(options.BeatInterval * 2, cancellationToken);
-                if (Standing == BrokerHeartbeatStatus.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
+                await SendHeartbeatAsync(options.HeartbeatInterval * 2, cancellationToken);
+                if (Status == BrokerHeartbeatStatus.Unknown && !_isLeaving) await RegisterAgainAsync(cancellationToken);
 
                 // While fenced, send heartbeats more often, so that the broker is unfenced as soon as it catches up.
-                await Task.Delay(Standing == BrokerHeartbeatStatus.Active || _isLeaving ? options.BeatInterval : options.RetryInterval, time, cancellationToken);
+                await Task.Delay(Status == BrokerHeartbeatStatus.Active || _isLeaving ? options.HeartbeatInterval : options.RetryInterval, time, cancellationToken);
             }
             catch (MetadataUnavailableException e)
             {
                 // Do not warn about an ordinary failover, which is shorter than the session timeout.
                 if (TimeSinceResponse >= options.Timeout) Log.NoController(logger, e.Error);
-                await Pause(cancellationToken);
+                await BackoffAsync(cancellationToken);
             }
             catch (OperationCanceledException)
             {
@@ -115,10 +115,10 @@ internal sealed class BrokerRegistration(
         try
         {
             var request = new RegistrationRequest(self.Incarnation, _broker!).Encode(); // set before anything is registered
-            var answer = await calls.AskAsync(PeerCallKind.RegisterBroker, request, options.AskPatience, cancellationToken);
+            var response = await calls.CallAsync(PeerCallKind.RegisterBroker, request, options.RequestTimeout, cancellationToken);
             Volatile.Write(ref _lastResponse, time.GetTimestamp());
-            var result = ResultCodec.Decode(answer.Answer);
-            if (result.Succeeded) RegisteredAt = answer.Index;
+            var result = ResultCodec.Decode(response.Response);
+            if (result.Succeeded) RegisteredAt = response.Index;
             if (result.Error == ErrorCode.DuplicateBrokerRegistration) Log.RegistrationRefused(logger, result.Error, result.Message ?? "");
             return result;
         }
@@ -129,7 +129,7 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    private async Task Pause(CancellationToken cancellationToken)
+    private async Task BackoffAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -141,7 +141,7 @@ internal sealed class BrokerRegistration(
         }
     }
 
-    private BrokerStartException Refused(MetadataResult result) => new(
+    private BrokerStartException RejectionError(MetadataResult result) => new(
         result.Error == ErrorCode.DuplicateBrokerRegistration
             ? $"Broker {self.Node} is already running elsewhere: {result.Message} Give this broker another node.id, or stop the other one."
             : $"The controller rejected this broker's registration: {result.Message ?? result.Error.ToString()}");
@@ -159,14 +159,14 @@ internal sealed record SessionOptions
     internal TimeSpan ControllerTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>The heartbeat interval of an unfenced broker.</summary>
-    internal TimeSpan BeatInterval { get; init; } = TimeSpan.FromMilliseconds(500);
+    internal TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The delay between retries.</summary>
     internal TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The timeout for one controller call, including retries.</summary>
-    internal TimeSpan AskPatience { get; init; } = TimeSpan.FromSeconds(5);
+    internal TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The time that startup waits for another broker with the same id to expire. Longer than <see cref="Timeout"/>.</summary>
-    internal TimeSpan DuplicatePatience { get; init; } = TimeSpan.FromSeconds(12);
+    internal TimeSpan DuplicateRegistrationTimeout { get; init; } = TimeSpan.FromSeconds(12);
 }

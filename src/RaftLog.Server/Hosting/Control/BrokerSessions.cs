@@ -12,23 +12,23 @@ namespace RaftLog.Server.Hosting.Control;
 internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
 {
     /// <summary>A process with a heartbeat this recent blocks other registrations of the same broker id.</summary>
-    private static readonly TimeSpan LivesStill = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DuplicateWindow = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, Session> _sessions = [];
     private Term _term = Term.Zero;
-    private long _begun;
+    private long _termStartedAt;
     private LogIndex _takenOverAt;
 
     /// <summary>Resets all sessions if <paramref name="term"/> has changed.</summary>
     /// <param name="term">The term this broker leads the metadata group in.</param>
     /// <param name="committed">The commit index that a broker must apply to count as caught up.</param>
-    internal void Begin(Term term, LogIndex committed)
+    internal void BeginTerm(Term term, LogIndex committed)
     {
         lock (_lock)
         {
             if (_term == term) return;
-            (_term, _begun, _takenOverAt) = (term, time.GetTimestamp(), committed);
+            (_term, _termStartedAt, _takenOverAt) = (term, time.GetTimestamp(), committed);
             _sessions.Clear();
         }
     }
@@ -41,7 +41,7 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
             return !_sessions.TryGetValue(node, out var session)
                 || session.Incarnation == incarnation
                 || session.IsStopping
-                || time.GetElapsedTime(session.LastHeard) >= LivesStill;
+                || time.GetElapsedTime(session.LastHeartbeat) >= DuplicateWindow;
         }
     }
 
@@ -52,32 +52,32 @@ internal sealed class BrokerSessions(TimeProvider time, TimeSpan timeout)
     }
 
     /// <summary>Records a heartbeat. Returns false if another process has since registered as that broker.</summary>
-    internal bool Heard(NodeId node, in BrokerHeartbeatMessage beat)
+    internal bool RecordHeartbeat(NodeId node, in BrokerHeartbeatMessage heartbeat)
     {
         lock (_lock)
         {
             var isKnown = _sessions.TryGetValue(node, out var session);
-            if (isKnown && session.Incarnation != beat.Incarnation) return false;
+            if (isKnown && session.Incarnation != heartbeat.Incarnation) return false;
             var required = isKnown ? session.Required : _takenOverAt;
 
             // IsStopping is sticky: a retried heartbeat may arrive after the shutdown heartbeat, and a shutdown is never cancelled.
-            _sessions[node] = new Session(beat.Incarnation, time.GetTimestamp(), beat.Applied, required, beat.IsStopping || session.IsStopping);
+            _sessions[node] = new Session(heartbeat.Incarnation, time.GetTimestamp(), heartbeat.Applied, required, heartbeat.IsStopping || session.IsStopping);
             return true;
         }
     }
 
     /// <summary>Returns true to fence the broker, false to unfence it, or null for no change.</summary>
-    internal bool? DueFence(BrokerImage broker)
+    internal bool? PendingFenceChange(BrokerImage broker)
     {
         lock (_lock)
         {
             var isKnown = _sessions.TryGetValue(broker.Id, out var session);
-            var isLive = time.GetElapsedTime(isKnown ? session.LastHeard : _begun) < timeout && !session.IsStopping;
+            var isLive = time.GetElapsedTime(isKnown ? session.LastHeartbeat : _termStartedAt) < timeout && !session.IsStopping;
             if (!isLive) return broker.IsFenced ? null : true;
             var isCurrent = isKnown && session.Applied >= session.Required;
             return broker.IsFenced && isCurrent ? false : null;
         }
     }
 
-    private readonly record struct Session(Guid Incarnation, long LastHeard, LogIndex Applied, LogIndex Required, bool IsStopping);
+    private readonly record struct Session(Guid Incarnation, long LastHeartbeat, LogIndex Applied, LogIndex Required, bool IsStopping);
 }

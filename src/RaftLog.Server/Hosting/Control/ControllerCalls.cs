@@ -14,17 +14,17 @@ namespace RaftLog.Server.Hosting.Control;
 /// breaks, so it may execute twice. The controller's decisions tolerate that, and the result flags the retry for callers that do not.
 /// </remarks>
 internal sealed class ControllerCalls(
-    PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerDirectory? book, TimeProvider time, ILogger logger)
+    PeerIdentity self, StateMachineReplica group, PeerCallDispatcher dispatcher, IPeerCalls peers, PeerDirectory? directory, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RetryDelayMax = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan GlanceInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan FindMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(1);
 
     // The controller that another broker reported. The local replica's leader takes precedence unless calling it failed, because a removed member
     // never learns of later leaders.
     private int _hint = NodeId.None.Value;
-    private int _unhelpful = NodeId.None.Value;
+    private int _lastFailedController = NodeId.None.Value;
 
     /// <summary>Runs before a registration is sent to another broker, so that no broker registers with the controller of another metadata history (ADR 0030).</summary>
     internal required Func<NodeId, CancellationToken, Task> BeforeRegistering { get; init; }
@@ -39,8 +39,8 @@ internal sealed class ControllerCalls(
             if (!group.Status.CanServe) return Envelope(metadata, ErrorCode.NotController, default);
             try
             {
-                var answer = await call(from, request, cancellationToken);
-                return Envelope(metadata, ErrorCode.None, answer);
+                var response = await call(from, request, cancellationToken);
+                return Envelope(metadata, ErrorCode.None, response);
             }
             catch (MetadataUnavailableException e)
             {
@@ -49,35 +49,35 @@ internal sealed class ControllerCalls(
         };
     }
 
-    /// <summary>Calls the controller, with <paramref name="patience"/> as the timeout. Does not wait for the local metadata to catch up.</summary>
+    /// <summary>Calls the controller, with <paramref name="timeout"/> as the timeout. Does not wait for the local metadata to catch up.</summary>
     /// <exception cref="MetadataUnavailableException">No controller responded in time, or the decision failed.</exception>
-    internal async Task<ControllerEnvelope> AskAsync(
-        PeerCallKind kind, ReadOnlyMemory<byte> request, TimeSpan patience, CancellationToken cancellationToken)
+    internal async Task<ControllerEnvelope> CallAsync(
+        PeerCallKind kind, ReadOnlyMemory<byte> request, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var started = time.GetTimestamp();
         var delay = RetryDelay;
-        var isRepeated = false;
+        var isRetried = false;
         while (true)
         {
             var controller = await FindAsync(cancellationToken);
             if (!controller.IsNone)
             {
                 if (kind == PeerCallKind.RegisterBroker && controller != self.Node) await BeforeRegistering(controller, cancellationToken);
-                if (await TryAskAsync(controller, kind, request, started, patience, cancellationToken) is { } answer)
+                if (await TryCallAsync(controller, kind, request, started, timeout, cancellationToken) is { } response)
                 {
-                    if (answer.Error != ErrorCode.NotController) Volatile.Write(ref _unhelpful, NodeId.None.Value);
-                    if (answer.Error == ErrorCode.None) return answer with { IsRepeated = isRepeated };
-                    if (answer.Error != ErrorCode.NotController) throw new MetadataUnavailableException(answer.Error);
-                    Volatile.Write(ref _hint, answer.Controller.Value);
+                    if (response.Error != ErrorCode.NotController) Volatile.Write(ref _lastFailedController, NodeId.None.Value);
+                    if (response.Error == ErrorCode.None) return response with { IsRetried = isRetried };
+                    if (response.Error != ErrorCode.NotController) throw new MetadataUnavailableException(response.Error);
+                    Volatile.Write(ref _hint, response.Controller.Value);
                 }
 
-                Volatile.Write(ref _unhelpful, controller.Value);
+                Volatile.Write(ref _lastFailedController, controller.Value);
 
                 // Even a deposed controller may have executed the request: its successor can commit the entries it appended.
-                isRepeated = true;
+                isRetried = true;
             }
 
-            if (time.GetElapsedTime(started) >= patience) throw new MetadataUnavailableException(ErrorCode.NotController);
+            if (time.GetElapsedTime(started) >= timeout) throw new MetadataUnavailableException(ErrorCode.NotController);
             await Task.Delay(delay, time, cancellationToken);
             delay = delay * 2 < RetryDelayMax ? delay * 2 : RetryDelayMax;
         }
@@ -88,12 +88,12 @@ internal sealed class ControllerCalls(
         if (KnownLeader() is { IsNone: false } leader) return leader;
         var hint = new NodeId(Interlocked.Exchange(ref _hint, NodeId.None.Value));
         if (!hint.IsNone) return hint;
-        var looks = (book?.Others ?? []).Select(other => LookAsync(other, cancellationToken)).ToList();
+        var lookups = (directory?.Others ?? []).Select(other => QueryControllerAsync(other, cancellationToken)).ToList();
         var found = NodeId.None;
-        while (looks.Count > 0 && found.IsNone)
+        while (lookups.Count > 0 && found.IsNone)
         {
-            var done = await Task.WhenAny(looks);
-            looks.Remove(done);
+            var done = await Task.WhenAny(lookups);
+            lookups.Remove(done);
             found = await done;
         }
 
@@ -101,13 +101,13 @@ internal sealed class ControllerCalls(
         return found.IsNone ? group.Status.Leader : found;
     }
 
-    private async Task<NodeId> LookAsync(NodeId other, CancellationToken cancellationToken)
+    private async Task<NodeId> QueryControllerAsync(NodeId other, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(FindMax, time);
+        using var limit = new CancellationTokenSource(DiscoveryTimeout, time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         try
         {
-            await LearnAsync(other, either.Token);
+            await DiscoverBrokersAsync(other, either.Token);
             return ControllerEnvelope.Decode(await peers.CallAsync(other, (byte)PeerCallKind.FindController, default, either.Token)).Controller;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -124,11 +124,11 @@ internal sealed class ControllerCalls(
     /// Learns broker addresses from a peer. A non-seed broker may lead the metadata group, or need this broker's vote, and its address is only in the
     /// metadata. Without that address, this broker could never reach it to get the metadata.
     /// </summary>
-    private async Task LearnAsync(NodeId other, CancellationToken cancellationToken)
+    private async Task DiscoverBrokersAsync(NodeId other, CancellationToken cancellationToken)
     {
         try
         {
-            book?.Hear(RegisteredBrokersCodec.Decode(await peers.CallAsync(other, (byte)PeerCallKind.ListBrokers, default, cancellationToken)));
+            directory?.AddDiscovered(RegisteredBrokersCodec.Decode(await peers.CallAsync(other, (byte)PeerCallKind.ListBrokers, default, cancellationToken)));
         }
         catch (Exception e) when (e is PeerCallException or MetadataFormatException)
         {
@@ -136,8 +136,8 @@ internal sealed class ControllerCalls(
         }
     }
 
-    private async Task<ControllerEnvelope?> TryAskAsync(
-        NodeId controller, PeerCallKind kind, ReadOnlyMemory<byte> request, long started, TimeSpan patience, CancellationToken cancellationToken)
+    private async Task<ControllerEnvelope?> TryCallAsync(
+        NodeId controller, PeerCallKind kind, ReadOnlyMemory<byte> request, long started, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var abandon = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
@@ -145,14 +145,14 @@ internal sealed class ControllerCalls(
             var call = controller == self.Node
                 ? dispatcher.HandleAsync(self, (byte)kind, request, abandon.Token).AsTask()
                 : peers.CallAsync(controller, (byte)kind, request, abandon.Token);
-            while (await Task.WhenAny(call, Task.Delay(GlanceInterval, time, abandon.Token)) != call)
+            while (await Task.WhenAny(call, Task.Delay(PollInterval, time, abandon.Token)) != call)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                var isLate = time.GetElapsedTime(started) >= patience;
-                if (!isLate && !HasMoved(controller)) continue;
+                var isTimedOut = time.GetElapsedTime(started) >= timeout;
+                if (!isTimedOut && !HasControllerChanged(controller)) continue;
                 await abandon.CancelAsync();
                 _ = call.ContinueWith(static t => t.Exception, CancellationToken.None, TaskContinuationOptions.OnlyOnFaulted, TaskScheduler.Default);
-                if (isLate) throw new MetadataUnavailableException(ErrorCode.RequestTimedOut);
+                if (isTimedOut) throw new MetadataUnavailableException(ErrorCode.RequestTimedOut);
                 return null;
             }
 
@@ -167,10 +167,10 @@ internal sealed class ControllerCalls(
     }
 
     /// <summary>True if there is a new controller. A paused or isolated controller never responds, so the call must go to its successor.</summary>
-    private bool HasMoved(NodeId asked) => KnownLeader() is { IsNone: false } leader && leader != asked;
+    private bool HasControllerChanged(NodeId called) => KnownLeader() is { IsNone: false } leader && leader != called;
 
-    private NodeId KnownLeader() => group.Status.Leader is var leader && leader.Value != Volatile.Read(ref _unhelpful) ? leader : NodeId.None;
+    private NodeId KnownLeader() => group.Status.Leader is var leader && leader.Value != Volatile.Read(ref _lastFailedController) ? leader : NodeId.None;
 
-    private ReadOnlyMemory<byte> Envelope(MetadataState metadata, ErrorCode error, ReadOnlyMemory<byte> answer) =>
-        new ControllerEnvelope(error, group.Status.Leader, metadata.CommittedIndex, answer).Encode();
+    private ReadOnlyMemory<byte> Envelope(MetadataState metadata, ErrorCode error, ReadOnlyMemory<byte> response) =>
+        new ControllerEnvelope(error, group.Status.Leader, metadata.CommittedIndex, response).Encode();
 }

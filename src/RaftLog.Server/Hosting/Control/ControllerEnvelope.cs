@@ -11,22 +11,22 @@ namespace RaftLog.Server.Hosting.Control;
 /// <param name="Error">NONE, or the reason the call failed.</param>
 /// <param name="Controller">The leader of the metadata group; none when unknown.</param>
 /// <param name="Index">The metadata commit index (inclusive) at the time of the response.</param>
-/// <param name="Answer">The response body; empty on error.</param>
-internal readonly record struct ControllerEnvelope(ErrorCode Error, NodeId Controller, LogIndex Index, ReadOnlyMemory<byte> Answer)
+/// <param name="Response">The response body; empty on error.</param>
+internal readonly record struct ControllerEnvelope(ErrorCode Error, NodeId Controller, LogIndex Index, ReadOnlyMemory<byte> Response)
 {
     private const int HeaderBytes = 2 + 4 + 8;
 
     /// <summary>Set by the caller and not serialized; see <see cref="Cluster.ControllerResponse"/>.</summary>
-    internal bool IsRepeated { get; init; }
+    internal bool IsRetried { get; init; }
 
     internal ReadOnlyMemory<byte> Encode()
     {
-        var output = new ArrayBufferWriter<byte>(HeaderBytes + Answer.Length);
+        var output = new ArrayBufferWriter<byte>(HeaderBytes + Response.Length);
         var writer = new KafkaWriter(output);
         writer.WriteInt16((short)Error);
         writer.WriteInt32(Controller.Value);
         writer.WriteInt64(Index.Value);
-        writer.WriteRaw(Answer.Span);
+        writer.WriteRaw(Response.Span);
         writer.Complete();
         return output.WrittenMemory;
     }

@@ -96,8 +96,8 @@ internal readonly record struct BrokerHeartbeatMessage(Guid NodeUuid, Guid Incar
     internal static BrokerHeartbeatMessage Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new KafkaReader(bytes);
-        var beat = new BrokerHeartbeatMessage(reader.ReadUuid(), reader.ReadUuid(), new LogIndex(reader.ReadInt64()), reader.ReadBoolean());
-        return reader.Remaining == 0 ? beat : beat with { Clock = ClockOf(reader.ReadInt64()) };
+        var heartbeat = new BrokerHeartbeatMessage(reader.ReadUuid(), reader.ReadUuid(), new LogIndex(reader.ReadInt64()), reader.ReadBoolean());
+        return reader.Remaining == 0 ? heartbeat : heartbeat with { Clock = ClockOf(reader.ReadInt64()) };
     }
 
     /// <summary>Clamps out-of-range times, so that even a wildly wrong clock is reported as skew.</summary>

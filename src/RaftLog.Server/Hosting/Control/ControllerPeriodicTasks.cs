@@ -45,21 +45,21 @@ internal sealed class ControllerPeriodicTasks(
     internal Task StoppedAsync() => _loop;
 
     /// <summary>One round; does nothing unless this broker is the controller.</summary>
-    internal async Task LookAsync(CancellationToken cancellationToken)
+    internal async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var status = group.Status;
         if (!status.CanServe) return;
-        sessions.Begin(status.Term, status.CommitIndex);
+        sessions.BeginTerm(status.Term, status.CommitIndex);
         var image = state.Committed;
         foreach (var broker in image.Brokers.Values)
         {
-            if (sessions.DueFence(broker) is not { } isFenced) continue;
+            if (sessions.PendingFenceChange(broker) is not { } isFenced) continue;
             await decider.DecideAsync(m => m.DecideFenceBroker(broker.Id, isFenced), cancellationToken);
             Log.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it missed heartbeats" : "unfenced");
         }
 
         if (image.FormatLevel == 0) return;
-        await SeatSeedsAsync(image, cancellationToken);
+        await PromoteSeedsAsync(image, cancellationToken);
         await ReconcileWitnessesAsync(image, cancellationToken);
 
         // The group rejects a membership change until the previous change is committed.
@@ -69,12 +69,12 @@ internal sealed class ControllerPeriodicTasks(
     }
 
     /// <summary>Makes the brokers in <c>cluster.seeds</c> metadata voters once they have caught up.</summary>
-    private async Task SeatSeedsAsync(MetadataImage image, CancellationToken cancellationToken)
+    private async Task PromoteSeedsAsync(MetadataImage image, CancellationToken cancellationToken)
     {
-        var seats = MetadataMachine.FindSeats(image, seeds);
-        if (seats.IsEmpty) return;
-        await decider.DecideAsync(m => m.DecideSeatSeeds(seeds), cancellationToken);
-        Log.SeedsSeated(logger, string.Join(", ", seats));
+        var promoted = MetadataMachine.FindAutoJoinVoters(image, seeds);
+        if (promoted.IsEmpty) return;
+        await decider.DecideAsync(m => m.DecideAutoJoinVoters(seeds), cancellationToken);
+        Log.SeedsSeated(logger, string.Join(", ", promoted));
     }
 
     /// <summary>Assigns missing witnesses, to a limited number of partitions per round (ADR 0012).</summary>
@@ -102,10 +102,10 @@ internal sealed class ControllerPeriodicTasks(
             while (true)
             {
                 if (advanced.IsCompleted) advanced = state.ReachedAsync(state.CommittedIndex + 1);
-                await PauseAsync(advanced, cancellationToken);
+                await WaitForNextRunAsync(advanced, cancellationToken);
                 try
                 {
-                    await LookAsync(cancellationToken);
+                    await RunOnceAsync(cancellationToken);
                 }
                 catch (MetadataUnavailableException)
                 {
@@ -120,7 +120,7 @@ internal sealed class ControllerPeriodicTasks(
     }
 
     /// <summary>Waits for the next round. Non-controllers sleep longer and wake on metadata changes, to avoid needless wake-ups.</summary>
-    private async Task PauseAsync(Task advanced, CancellationToken cancellationToken)
+    private async Task WaitForNextRunAsync(Task advanced, CancellationToken cancellationToken)
     {
         if (group.Status.CanServe)
         {
@@ -128,9 +128,9 @@ internal sealed class ControllerPeriodicTasks(
             return;
         }
 
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await Task.WhenAny(advanced, Task.Delay(IdleInterval, time, over.Token));
-        await over.CancelAsync();
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await Task.WhenAny(advanced, Task.Delay(IdleInterval, time, cancellation.Token));
+        await cancellation.CancelAsync();
         cancellationToken.ThrowIfCancellationRequested();
     }
 }

@@ -92,7 +92,7 @@ internal sealed class ControllerRpcHandler(
             if (!wasFormed) Log.Formed(logger, clusterId, string.Join(", ", voters));
         }
 
-        Begin();
+        BeginSessionsIfLeader();
         if (sessions is not null && !sessions.MayRegister(broker.Id, incarnation))
         {
             return ResultCodec.Encode(new MetadataResult(
@@ -116,12 +116,12 @@ internal sealed class ControllerRpcHandler(
 
     private async ValueTask<ReadOnlyMemory<byte>> HeartbeatAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        Begin();
-        var beat = BrokerHeartbeatMessage.Decode(request);
-        var isKnown = state.Committed.TryGetBroker(from.Node, out var broker) && broker.NodeUuid == beat.NodeUuid;
-        if (!isKnown || sessions is null || !sessions.Heard(from.Node, beat)) return new[] { (byte)BrokerHeartbeatStatus.Unknown };
-        if (beat.Clock is { } clock) clocks.Heard(from.Node, clock);
-        if (sessions.DueFence(broker!) is { } isFenced)
+        BeginSessionsIfLeader();
+        var heartbeat = BrokerHeartbeatMessage.Decode(request);
+        var isKnown = state.Committed.TryGetBroker(from.Node, out var broker) && broker.NodeUuid == heartbeat.NodeUuid;
+        if (!isKnown || sessions is null || !sessions.RecordHeartbeat(from.Node, heartbeat)) return new[] { (byte)BrokerHeartbeatStatus.Unknown };
+        if (heartbeat.Clock is { } clock) clocks.RecordClock(from.Node, clock);
+        if (sessions.PendingFenceChange(broker!) is { } isFenced)
         {
             await decider.DecideAsync(m => m.DecideFenceBroker(from.Node, isFenced), cancellationToken);
             Log.FenceChanged(logger, from.Node.Value, isFenced ? "fenced: it is stopping" : "unfenced");
@@ -131,9 +131,9 @@ internal sealed class ControllerRpcHandler(
         return new[] { (byte)(broker!.IsFenced ? BrokerHeartbeatStatus.Fenced : BrokerHeartbeatStatus.Active) };
     }
 
-    private void Begin()
+    private void BeginSessionsIfLeader()
     {
         var status = group.Status;
-        if (status.CanServe) sessions?.Begin(status.Term, status.CommitIndex);
+        if (status.CanServe) sessions?.BeginTerm(status.Term, status.CommitIndex);
     }
 }

@@ -18,9 +18,9 @@ internal sealed class LeaderReports : IDisposable
     /// <summary>The maximum number of reports per call; about 1 MiB with 3 replicas.</summary>
     private const int RowsMax = 5_000;
 
-    private static readonly TimeSpan GatherInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan AskPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ReplicationHost? _host;
     private readonly MetadataState _metadata;
@@ -94,7 +94,7 @@ internal sealed class LeaderReports : IDisposable
             while (true)
             {
                 await _work.WaitAsync(cancellationToken);
-                await Task.Delay(GatherInterval, _time, cancellationToken);
+                await Task.Delay(Linger, _time, cancellationToken);
                 if (await SendAsync(cancellationToken)) continue;
                 await Task.Delay(RetryInterval, _time, cancellationToken);
                 Wake();
@@ -137,8 +137,8 @@ internal sealed class LeaderReports : IDisposable
         while (batches.TryPop(out var batch))
         {
             var request = PartitionReportsCodec.Encode([.. batch.Select(RowOf)]);
-            var answer = await _calls.AskAsync(PeerCallKind.ReportPartitions, request, AskPatience, cancellationToken);
-            var result = ResultCodec.Decode(answer.Answer);
+            var response = await _calls.CallAsync(PeerCallKind.ReportPartitions, request, RequestTimeout, cancellationToken);
+            var result = ResultCodec.Decode(response.Response);
             if (result.Error == ErrorCode.BrokerIdNotRegistered) return false;
             if (!result.Succeeded && batch.Length > 1)
             {
@@ -162,8 +162,8 @@ internal sealed class LeaderReports : IDisposable
         var awaited = deleted.Where(image.DeletedTopics.ContainsKey).ToList();
         if (awaited.Count > 0)
         {
-            var answer = await _calls.AskAsync(PeerCallKind.ConfirmTopicDeletions, TopicIdsCodec.Encode(awaited), AskPatience, cancellationToken);
-            if (!ResultCodec.Decode(answer.Answer).Succeeded) return false;
+            var response = await _calls.CallAsync(PeerCallKind.ConfirmTopicDeletions, TopicIdsCodec.Encode(awaited), RequestTimeout, cancellationToken);
+            if (!ResultCodec.Decode(response.Response).Succeeded) return false;
         }
 
         lock (_lock) _deleted = _deleted.Except(deleted);

@@ -19,7 +19,7 @@ internal sealed class PeerDirectory
     private readonly ImmutableDictionary<NodeId, PeerEndpoint> _seeds;
     private readonly Lock _gate = new();
     private ImmutableDictionary<NodeId, PeerEndpoint> _peers;
-    private ImmutableDictionary<NodeId, PeerEndpoint> _heard = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
+    private ImmutableDictionary<NodeId, PeerEndpoint> _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
     private MetadataImage _image = MetadataImage.Empty;
 
     internal PeerDirectory(NodeId self, ClusterOptions options, IPeerNetwork network, ReplicationHost host)
@@ -37,18 +37,18 @@ internal sealed class PeerDirectory
     internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
 
     /// <summary>Passes the configured seeds to the network, so that RPCs work before any metadata is available.</summary>
-    internal void Begin() => _network.SetPeers(_seeds);
+    internal void ConnectToSeeds() => _network.SetPeers(_seeds);
 
     /// <summary>Enables failure detection for the peers, which allows Raft groups to quiesce.</summary>
-    internal void Enter() => _host.SetPeers([.. Others]);
+    internal void StartFailureDetection() => _host.SetPeers([.. Others]);
 
     /// <summary>Updates the peers from the registered brokers. Thread-safe.</summary>
-    internal void Follow(MetadataImage image)
+    internal void ApplyMetadata(MetadataImage image)
     {
         lock (_gate)
         {
             _image = image;
-            _heard = _heard.RemoveRange(image.Brokers.Values.Select(static broker => broker.Id));
+            _discovered = _discovered.RemoveRange(image.Brokers.Values.Select(static broker => broker.Id));
             Update();
         }
     }
@@ -57,13 +57,13 @@ internal sealed class PeerDirectory
     /// Adds brokers learned from a peer. Each entry lasts until the local metadata contains that broker or catches up with the controller.
     /// Thread-safe.
     /// </summary>
-    internal void Hear(IEnumerable<BrokerImage> brokers)
+    internal void AddDiscovered(IEnumerable<BrokerImage> brokers)
     {
         lock (_gate)
         {
             foreach (var broker in brokers)
             {
-                if (broker.Id != _self && broker.Peer is { } endpoint && !_image.TryGetBroker(broker.Id, out _)) _heard = _heard.SetItem(broker.Id, endpoint);
+                if (broker.Id != _self && broker.Peer is { } endpoint && !_image.TryGetBroker(broker.Id, out _)) _discovered = _discovered.SetItem(broker.Id, endpoint);
             }
 
             Update();
@@ -73,12 +73,12 @@ internal sealed class PeerDirectory
     /// <summary>
     /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it has left. Thread-safe.
     /// </summary>
-    internal void ForgetHeard()
+    internal void ClearDiscovered()
     {
         lock (_gate)
         {
-            if (_heard.IsEmpty) return;
-            _heard = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
+            if (_discovered.IsEmpty) return;
+            _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
             Update();
         }
     }
@@ -92,7 +92,7 @@ internal sealed class PeerDirectory
             if (broker.Id != _self && broker.Peer is { } endpoint) peers.TryAdd(broker.Id, endpoint);
         }
 
-        foreach (var (broker, endpoint) in _heard) peers.TryAdd(broker, endpoint);
+        foreach (var (broker, endpoint) in _discovered) peers.TryAdd(broker, endpoint);
         var isSame = peers.Count == _peers.Count && peers.All(p => _peers.TryGetValue(p.Key, out var known) && known == p.Value);
         if (isSame) return;
         var changed = peers.ToImmutable();

@@ -36,13 +36,13 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         var known = others.Values.Where(static o => o.Formation is not null).OrderByDescending(static o => o.Formation!.IsComplete).ToList();
         foreach (var other in known)
         {
-            if (Conflict(own, known[0], other) is { } reason) return new BootstrapStep.Refuse(reason);
+            if (Conflict(own, known[0], other) is { } reason) return new BootstrapStep.Reject(reason);
         }
 
         // A complete formation wins: this broker joins it, as an original voter or as a new broker.
         if (known.Count > 0 && known[0].Formation is { IsComplete: true } complete) return Join(own, complete);
-        if (!seeds.Contains(self)) return new BootstrapStep.Wait($"no seed has formed a cluster yet; {Reached(others)}");
-        if (own is not null && known.Find(o => o.Formation!.Supersedes(own)) is { Formation: { } winner }) return new BootstrapStep.Keep(winner);
+        if (!seeds.Contains(self)) return new BootstrapStep.Wait($"no seed has formed a cluster yet; {DescribeReachability(others)}");
+        if (own is not null && known.Find(o => o.Formation!.Supersedes(own)) is { Formation: { } winner }) return new BootstrapStep.Persist(winner);
         if (own is not null) return Complete(own, others);
         return known.Count > 0 ? Adopt(known[0].Formation!, known[0].Node) : Begin(others);
     }
@@ -74,10 +74,10 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
     {
         // Every voter persisted the formation before it was completed, so a voter's directory without it is an old copy.
         return own is null && complete.IsVoter(self, selfUuid)
-            ? new BootstrapStep.Refuse(
+            ? new BootstrapStep.Reject(
                 $"this broker helped to form cluster {complete.ClusterId}, but its data directory has no record of that: the directory is an old copy, which must not vote."
                 + " Restore the latest state of the directory, or empty it: the broker then rejoins as a new broker.")
-            : new BootstrapStep.Keep(complete);
+            : new BootstrapStep.Persist(complete);
     }
 
     private BootstrapStep Complete(Formation own, IReadOnlyDictionary<NodeId, SeedDescription> others)
@@ -93,7 +93,7 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
         }
 
         return missing.Count == 0
-            ? new BootstrapStep.Keep(own with { IsComplete = true })
+            ? new BootstrapStep.Persist(own with { IsComplete = true })
             : new BootstrapStep.Wait($"completing cluster {own.ClusterId} needs seeds {string.Join(", ", missing)}");
     }
 
@@ -101,26 +101,26 @@ internal sealed class BootstrapRules(NodeId self, Guid selfUuid, ImmutableArray<
     {
         if (!seen.Voters.Select(static v => v.Node.Value).Order().SequenceEqual(seeds.Select(static s => s.Value).Order()))
         {
-            return new BootstrapStep.Refuse(
+            return new BootstrapStep.Reject(
                 $"seed {where} is forming a cluster with seeds {string.Join(", ", seen.Voters.Select(static v => v.Node.Value).Order())}, and this broker's"
                 + $" cluster.seeds are {string.Join(", ", seeds.Select(static s => s.Value).Order())}. They must be the same on all seeds.");
         }
 
         return seen.IsVoter(self, selfUuid)
-            ? new BootstrapStep.Keep(seen with { IsComplete = false })
+            ? new BootstrapStep.Persist(seen with { IsComplete = false })
             : new BootstrapStep.Wait($"cluster {seen.ClusterId} is being formed with an earlier data directory of this broker; the other seeds complete it");
     }
 
     private BootstrapStep Begin(IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
-        if (seeds.Any(seed => seed != self && !others.ContainsKey(seed))) return new BootstrapStep.Wait($"forming a cluster needs all seeds; {Reached(others)}");
+        if (seeds.Any(seed => seed != self && !others.ContainsKey(seed))) return new BootstrapStep.Wait($"forming a cluster needs all seeds; {DescribeReachability(others)}");
         var lowest = seeds.MinBy(static s => s.Value);
         if (lowest != self) return new BootstrapStep.Wait($"seed {lowest} has not started the bootstrap yet");
         var voters = seeds.OrderBy(static s => s.Value).Select(seed => new FormationVoter(seed, seed == self ? selfUuid : others[seed].NodeUuid));
-        return new BootstrapStep.Keep(new Formation(wantedId ?? newId(), [.. voters], IsComplete: false));
+        return new BootstrapStep.Persist(new Formation(wantedId ?? newId(), [.. voters], IsComplete: false));
     }
 
-    private string Reached(IReadOnlyDictionary<NodeId, SeedDescription> others)
+    private string DescribeReachability(IReadOnlyDictionary<NodeId, SeedDescription> others)
     {
         var missing = seeds.Where(seed => seed != self && !others.ContainsKey(seed)).ToList();
         return missing.Count == 0 ? "all seeds are reachable" : $"unreachable: {string.Join(", ", missing)}";

@@ -14,12 +14,12 @@ internal abstract record BootstrapStep
     internal sealed record Wait(string Missing) : BootstrapStep;
 
     /// <summary>Persist this formation, then poll again.</summary>
-    internal sealed record Keep(Formation Formation) : BootstrapStep;
+    internal sealed record Persist(Formation Formation) : BootstrapStep;
 
     /// <summary>The formation is complete and persisted, so the broker may use it.</summary>
     internal sealed record Done(Formation Formation) : BootstrapStep;
 
     /// <summary>The seeds conflict, and an operator must intervene.</summary>
     /// <param name="Reason">A description of the problem and its fix.</param>
-    internal sealed record Refuse(string Reason) : BootstrapStep;
+    internal sealed record Reject(string Reason) : BootstrapStep;
 }

@@ -15,9 +15,9 @@ namespace RaftLog.Server.Hosting.Forming;
 /// </summary>
 internal sealed class ClusterFormation
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LookIntervalMax = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollIntervalMax = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
 
     private readonly DataDirectory _directory;
     private readonly ClusterOptions _options;
@@ -31,7 +31,7 @@ internal sealed class ClusterFormation
         DataDirectory directory, ClusterOptions options, IPeerCalls calls, TimeProvider time, ILogger logger, Func<string> newClusterId)
     {
         (_directory, _options, _calls, _time, _logger, _newClusterId) = (directory, options, calls, time, logger, newClusterId);
-        _self = new SeedDescription(directory.NodeId, directory.NodeUuid, Kept(directory));
+        _self = new SeedDescription(directory.NodeId, directory.NodeUuid, ReadPersisted(directory));
     }
 
     /// <summary>Registers the DescribeSeed handler.</summary>
@@ -39,12 +39,12 @@ internal sealed class ClusterFormation
         dispatcher.Register(PeerCallKind.DescribeSeed, (_, _, _) => ValueTask.FromResult(Volatile.Read(ref _self).Encode()));
 
     /// <summary>Forms the single-node cluster of a standalone broker. Blocks on a disk write the first time.</summary>
-    internal Formation FormAlone()
+    internal Formation FormStandalone()
     {
-        if (_self.Formation is { IsComplete: true } kept) return kept;
+        if (_self.Formation is { IsComplete: true } persisted) return persisted;
         var id = _directory.ClusterId ?? _options.Id ?? _newClusterId();
         var formation = new Formation(id, [new FormationVoter(_directory.NodeId, _directory.NodeUuid)], IsComplete: true);
-        Keep(formation);
+        Persist(formation);
         return formation;
     }
 
@@ -57,66 +57,66 @@ internal sealed class ClusterFormation
     {
         var seeds = _options.Seeds.Select(s => new NodeId(s.Id)).ToImmutableArray();
         var rules = new BootstrapRules(_self.Node, _self.NodeUuid, seeds, _options.Id, _newClusterId);
-        var interval = LookInterval;
+        var interval = PollInterval;
         while (true)
         {
             // A complete formation needs no other seed, so a restart does not wait.
-            var others = _self.Formation is { IsComplete: true } ? new SeedPollResult([], []) : await LookAsync(seeds, cancellationToken);
-            switch (rules.Decide(_self.Formation, others.Answers))
+            var others = _self.Formation is { IsComplete: true } ? new SeedPollResult([], []) : await PollSeedsAsync(seeds, cancellationToken);
+            switch (rules.Decide(_self.Formation, others.Responses))
             {
                 case BootstrapStep.Done done:
                     return done.Formation;
-                case BootstrapStep.Keep keep:
-                    Keep(keep.Formation);
-                    Log.FormationKept(_logger, keep.Formation.ClusterId, string.Join(", ", keep.Formation.Voters.Select(v => v.Node)), keep.Formation.IsComplete);
-                    interval = LookInterval;
+                case BootstrapStep.Persist persist:
+                    Persist(persist.Formation);
+                    Log.FormationKept(_logger, persist.Formation.ClusterId, string.Join(", ", persist.Formation.Voters.Select(v => v.Node)), persist.Formation.IsComplete);
+                    interval = PollInterval;
                     break;
                 case BootstrapStep.Wait wait:
-                    Tell(wait.Missing, others.Failures);
+                    LogWaiting(wait.Missing, others.Failures);
                     await Task.Delay(interval, _time, cancellationToken);
-                    interval = interval * 2 < LookIntervalMax ? interval * 2 : LookIntervalMax;
+                    interval = interval * 2 < PollIntervalMax ? interval * 2 : PollIntervalMax;
                     break;
-                case BootstrapStep.Refuse refuse:
-                    throw new BrokerStartException(refuse.Reason);
+                case BootstrapStep.Reject reject:
+                    throw new BrokerStartException(reject.Reason);
             }
         }
     }
 
     /// <summary>Returns the persisted formation. An older directory with a cluster id but no formation belongs to a standalone broker.</summary>
-    private static Formation? Kept(DataDirectory directory) => directory.Formation
+    private static Formation? ReadPersisted(DataDirectory directory) => directory.Formation
         ?? (directory.ClusterId is { } id ? new Formation(id, [new FormationVoter(directory.NodeId, directory.NodeUuid)], IsComplete: true) : null);
 
-    private void Keep(Formation formation)
+    private void Persist(Formation formation)
     {
-        _directory.KeepFormation(formation);
+        _directory.SaveFormation(formation);
         Volatile.Write(ref _self, _self with { Formation = formation });
     }
 
-    private async Task<SeedPollResult> LookAsync(ImmutableArray<NodeId> seeds, CancellationToken cancellationToken)
+    private async Task<SeedPollResult> PollSeedsAsync(ImmutableArray<NodeId> seeds, CancellationToken cancellationToken)
     {
-        var looks = seeds.Where(seed => seed != _self.Node).Select(seed => LookAtAsync(seed, cancellationToken)).ToList();
+        var polls = seeds.Where(seed => seed != _self.Node).Select(seed => PollSeedAsync(seed, cancellationToken)).ToList();
         var result = new SeedPollResult([], []);
-        foreach (var (seed, answer, failure) in await Task.WhenAll(looks))
+        foreach (var (seed, response, failure) in await Task.WhenAll(polls))
         {
-            if (answer is not null) result.Answers.Add(seed, answer);
+            if (response is not null) result.Responses.Add(seed, response);
             else result.Failures.Add($"{seed} ({_options.Seeds.Find(s => s.Id == seed.Value)!.Address}: {failure})");
         }
 
         return result;
     }
 
-    private async Task<(NodeId Seed, SeedDescription? Answer, string Failure)> LookAtAsync(NodeId seed, CancellationToken cancellationToken)
+    private async Task<(NodeId Seed, SeedDescription? Answer, string Failure)> PollSeedAsync(NodeId seed, CancellationToken cancellationToken)
     {
-        using var limit = new CancellationTokenSource(AnswerMax, _time);
+        using var limit = new CancellationTokenSource(ResponseTimeout, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, cancellationToken);
         try
         {
-            var answer = SeedDescription.Decode(await _calls.CallAsync(seed, (byte)PeerCallKind.DescribeSeed, default, either.Token));
-            return answer.Node == seed ? (seed, answer, "") : (seed, null, $"that address belongs to node {answer.Node}");
+            var response = SeedDescription.Decode(await _calls.CallAsync(seed, (byte)PeerCallKind.DescribeSeed, default, either.Token));
+            return response.Node == seed ? (seed, response, "") : (seed, null, $"that address belongs to node {response.Node}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (seed, null, $"timed out after {AnswerMax.TotalSeconds} s");
+            return (seed, null, $"timed out after {ResponseTimeout.TotalSeconds} s");
         }
         catch (Exception e) when (e is PeerCallException or MalformedMessageException)
         {
@@ -125,8 +125,8 @@ internal sealed class ClusterFormation
     }
 
     /// <summary>Logs the reason for waiting. <see cref="Observability.RateLimitedLogger"/> suppresses repeats.</summary>
-    private void Tell(string missing, List<string> failures) =>
+    private void LogWaiting(string missing, List<string> failures) =>
         Log.WaitingForSeeds(_logger, missing, failures.Count == 0 ? "" : $" [{string.Join(", ", failures)}]");
 
-    private sealed record SeedPollResult(Dictionary<NodeId, SeedDescription> Answers, List<string> Failures);
+    private sealed record SeedPollResult(Dictionary<NodeId, SeedDescription> Responses, List<string> Failures);
 }

@@ -92,10 +92,10 @@ internal static class MetadataRecovery
     /// Chooses the recovery term, with a different jump for each broker. If the operator recovers two directories by mistake, their terms are far
     /// apart, so the logs never mix and the higher term wins.
     /// </summary>
-    private static Term NextTerm(MetadataCopy copy, Term journaled, Term heard)
+    private static Term NextTerm(MetadataCopy copy, Term journaled, Term markerTerm)
     {
         var steps = 1L + copy.Image.Brokers.Keys.Union(copy.Voters).Count(id => id < copy.Node.Value);
-        var term = Math.Max(copy.LastTerm.Value, Math.Max(journaled.Value, heard.Value)) + (steps * Term.UncleanElectionStep);
+        var term = Math.Max(copy.LastTerm.Value, Math.Max(journaled.Value, markerTerm.Value)) + (steps * Term.UncleanElectionStep);
         return term <= int.MaxValue - Term.UncleanElectionStep
             ? new Term((int)term)
             : throw new InvalidDataException($"The metadata in {copy.Location} has no terms left for a recovery: term {term} is above {int.MaxValue - Term.UncleanElectionStep}.");

@@ -53,7 +53,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// <exception cref="BrokerStartException">The recovery command was interrupted on this directory.</exception>
     internal async Task PrepareAsync(CancellationToken cancellationToken)
     {
-        while (!_node.IsAlone && OwnTerm > Term.Zero)
+        while (!_node.IsStandalone && OwnTerm > Term.Zero)
         {
             await CompareWithAllAsync(_node.Peers?.Others, cancellationToken);
             Term term;
@@ -86,7 +86,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     /// <summary>Watches the metadata replica, which was just opened, until this object is disposed. Blocks.</summary>
     internal void Watch(StateMachineReplica group, MetadataState state)
     {
-        if (_node.IsAlone) return;
+        if (_node.IsStandalone) return;
         lock (_gate)
         {
             _open = (group, state);
@@ -104,8 +104,8 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         try
         {
             var response = await _node.PeerCalls.CallAsync(peer, (byte)PeerCallKind.CompareMetadataHistory, Describe().Encode(), either.Token);
-            var theirs = MetadataHistory.Decode(response);
-            await Task.Run(() => Learn(peer, theirs), cancellationToken);
+            var peerHistory = MetadataHistory.Decode(response);
+            await Task.Run(() => ApplyPeerHistory(peer, peerHistory), cancellationToken);
         }
         catch (Exception e) when (e is PeerCallException or MalformedMessageException or MetadataFormatException or OperationCanceledException)
         {
@@ -147,11 +147,11 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
 
     private async ValueTask<ReadOnlyMemory<byte>> RespondAsync(PeerIdentity from, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        var theirs = MetadataHistory.Decode(request);
+        var peerHistory = MetadataHistory.Decode(request);
         var isSameCluster = from.ClusterId is not null && from.ClusterId == _storage.Directory.ClusterId;
         return await Task.Run(() =>
         {
-            if (isSameCluster) Learn(from.Node, theirs);
+            if (isSameCluster) ApplyPeerHistory(from.Node, peerHistory);
             return Describe().Encode();
         }, cancellationToken);
     }
@@ -170,22 +170,22 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     }
 
     /// <summary>Processes a peer's term, and closes the local replica if it is superseded. Blocks.</summary>
-    private void Learn(NodeId peer, MetadataHistory theirs)
+    private void ApplyPeerHistory(NodeId peer, MetadataHistory peerHistory)
     {
         lock (_gate)
         {
-            if (_stopping.IsCancellationRequested || KnownTerm.IsInOtherHistoryThan(theirs.Term)) return;
-            if (theirs.Sender is { } sender) _node.Peers?.Hear([sender]);
+            if (_stopping.IsCancellationRequested || KnownTerm.IsInOtherHistoryThan(peerHistory.Term)) return;
+            if (peerHistory.Sender is { } sender) _node.Peers?.AddDiscovered([sender]);
 
             // A replica in term 0 has no history to give up.
-            if (OwnTerm > Term.Zero && theirs.Term.IsInOtherHistoryThan(KnownTerm))
+            if (OwnTerm > Term.Zero && peerHistory.Term.IsInOtherHistoryThan(KnownTerm))
             {
-                RecoveryLog.Superseded(_node.Logger, peer.Value, theirs.Term, OwnTerm);
-                (_marker, _isRecoveredControllerUp) = (new RecoveryMarker(theirs.Term, IsSurvivor: false), false);
+                RecoveryLog.Superseded(_node.Logger, peer.Value, peerHistory.Term, OwnTerm);
+                (_marker, _isRecoveredControllerUp) = (new RecoveryMarker(peerHistory.Term, IsSurvivor: false), false);
                 TryWriteMarker();
             }
 
-            _isRecoveredControllerUp |= theirs.HasController;
+            _isRecoveredControllerUp |= peerHistory.HasController;
             CloseIfSuperseded();
         }
     }
@@ -214,9 +214,9 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
     {
         // Treat this as a rollback of the directory: no partition opens before the broker has caught up, and a replica that the lost entries had
         // deleted returns as a suspect replica.
-        _storage.Age.Grow(wentBack: true);
-        _node.Host.Doubt.IsForgetful = true;
-        _node.Host.Survivors.QuarantineStateGroup(RaftGroupId.ClusterMetadata, ClusterMember.MetadataDirectory, term);
+        _storage.Generation.Increment(wasRolledBack: true);
+        _node.Host.Rollback.MayHaveLostReplicas = true;
+        _node.Host.UncleanRecovery.QuarantineStateMachine(RaftGroupId.ClusterMetadata, ClusterMember.MetadataDirectory, term);
         RecoveryLog.Quarantined(_node.Logger);
     }
 }

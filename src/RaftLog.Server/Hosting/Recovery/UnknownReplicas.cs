@@ -24,9 +24,9 @@ internal static partial class UnknownReplicas
     /// <summary>Reports the folders of unknown topics, and quarantines the unknown partitions of known topics. Blocks.</summary>
     /// <param name="host">This broker's replicas.</param>
     /// <param name="image">Metadata that is no older than this broker's registration.</param>
-    /// <param name="tryIt">Runs a step for one partition, and logs a failure.</param>
+    /// <param name="tryApply">Runs a step for one partition, and logs a failure.</param>
     /// <param name="logger">The logger.</param>
-    internal static void Sweep(ReplicationHost host, MetadataImage image, Action<TopicImage, int, Action> tryIt, ILogger logger)
+    internal static void Sweep(ReplicationHost host, MetadataImage image, Action<TopicImage, int, Action> tryApply, ILogger logger)
     {
         var unknown = host.ListReplicas().Where(group => group != RaftGroupId.ClusterMetadata && !image.TryGetPartition(group, out _)).ToList();
         foreach (var group in unknown)
@@ -34,15 +34,15 @@ internal static partial class UnknownReplicas
             if (!image.TryGetTopic(group.TopicId, out var topic)) continue;
 
             // If the operator adds this partition again, it gets the same folder but different voters, which would overwrite the old log.
-            tryIt(topic, group.Partition, () =>
+            tryApply(topic, group.Partition, () =>
             {
-                if (host.Survivors.QuarantineUnknown(group, new TopicPartition(topic.Name, group.Partition))) RecoveryLog.UnknownPartition(logger, topic.Name, group.Partition);
+                if (host.UncleanRecovery.QuarantineUnknown(group, new TopicPartition(topic.Name, group.Partition))) RecoveryLog.UnknownPartition(logger, topic.Name, group.Partition);
             });
         }
 
         foreach (var topicId in unknown.Select(static group => group.TopicId).Distinct())
         {
-            if (!image.TopicsById.ContainsKey(topicId) && !image.DeletedTopics.ContainsKey(topicId) && host.Survivors.ListFolders(topicId) is { Count: > 0 } folders)
+            if (!image.TopicsById.ContainsKey(topicId) && !image.DeletedTopics.ContainsKey(topicId) && host.UncleanRecovery.ListFolders(topicId) is { Count: > 0 } folders)
                 RecoveryLog.UnknownTopic(logger, string.Join(", ", folders));
         }
     }

@@ -45,7 +45,7 @@ internal static class CertificateReader
         if (UnsupportedAlgorithms.TryGetValue(certificates[0].GetKeyAlgorithm(), out var algorithm))
             throw new CryptographicException($"the certificate has an {algorithm} key, which is not supported; issue one with an RSA or ECDSA key");
         var keyPassword = CertificateLoader.IsEncryptedKey(text) ? password : null;
-        if (WithKey(certificates[0], text, keyPassword) is { } own) return own;
+        if (WithKey(certificates[0], text, keyPassword) is { } leaf) return leaf;
         throw new CryptographicException(
             certificates.Skip(1).FirstOrDefault(other => WithKey(other, text, keyPassword) is not null) is { } later
                 ? $"it belongs to {later.Subject}, which is not the first certificate in {certificate}; put the broker's own certificate first"

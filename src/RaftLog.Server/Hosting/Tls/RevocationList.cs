@@ -12,10 +12,10 @@ namespace RaftLog.Server.Hosting.Tls;
 internal sealed class RevocationList
 {
     private const string Begin = "-----BEGIN";
-    private const string NothingUsable =
+    private const string UnsupportedContent =
         "it must contain only certificates and CRLs in PEM form; openssl x509 or openssl crl, with -in FILE -out NEWFILE, converts to PEM";
 
-    private readonly HashSet<(string Issuer, string Serial)> _named = [];
+    private readonly HashSet<(string Issuer, string Serial)> _revoked = [];
 
     private RevocationList(string file) => File = file;
 
@@ -28,32 +28,32 @@ internal sealed class RevocationList
     /// <exception cref="CryptographicException">The file has corrupt or unsupported content.</exception>
     internal static RevocationList Read(string file)
     {
-        var (withdrawn, text, blocks) = (new RevocationList(file), System.IO.File.ReadAllText(file), 0);
+        var (revoked, text, blocks) = (new RevocationList(file), System.IO.File.ReadAllText(file), 0);
         for (var rest = text.AsSpan(); PemEncoding.TryFind(rest, out var block); rest = rest[block.Location.End..], blocks++)
-            withdrawn.Add(rest[block.Label], Convert.FromBase64String(rest[block.Base64Data].ToString()));
+            revoked.Add(rest[block.Label], Convert.FromBase64String(rest[block.Base64Data].ToString()));
         if (blocks != text.AsSpan().Count(Begin)) throw new CryptographicException("one of its PEM blocks is truncated or corrupt; regenerate the file");
         var isEmpty = text.Split('\n', StringSplitOptions.TrimEntries).All(static line => line is "" or ['#', ..]);
-        return blocks > 0 || isEmpty ? withdrawn : throw new CryptographicException(NothingUsable);
+        return blocks > 0 || isEmpty ? revoked : throw new CryptographicException(UnsupportedContent);
     }
 
     /// <summary>True if the certificate is revoked.</summary>
-    internal bool Contains(X509Certificate2 certificate) => _named.Contains(NameOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
+    internal bool Contains(X509Certificate2 certificate) => _revoked.Contains(KeyOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
 
-    private static (string, string) NameOf(X500DistinguishedName issuer, ReadOnlySpan<byte> serial) => (issuer.Name, Convert.ToHexString(serial));
+    private static (string, string) KeyOf(X500DistinguishedName issuer, ReadOnlySpan<byte> serial) => (issuer.Name, Convert.ToHexString(serial));
 
     private void Add(ReadOnlySpan<char> label, byte[] encoded)
     {
         if (label is "CERTIFICATE")
         {
             using var certificate = X509CertificateLoader.LoadCertificate(encoded);
-            _named.Add(NameOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
+            _revoked.Add(KeyOf(certificate.IssuerName, certificate.SerialNumberBytes.Span));
             return;
         }
 
-        if (label is not "X509 CRL") throw new CryptographicException(NothingUsable);
+        if (label is not "X509 CRL") throw new CryptographicException(UnsupportedContent);
         try
         {
-            AddList(new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence().ReadSequence());
+            AddCrl(new AsnReader(encoded, AsnEncodingRules.DER).ReadSequence().ReadSequence());
         }
         catch (AsnContentException e)
         {
@@ -65,13 +65,13 @@ internal sealed class RevocationList
     /// Parses TBSCertList (RFC 5280 §5.1): version?, algorithm, issuer, thisUpdate, nextUpdate?, entries?, extensions?. .NET does not expose these
     /// fields.
     /// </summary>
-    private void AddList(AsnReader list)
+    private void AddCrl(AsnReader list)
     {
         if (list.PeekTag() == Asn1Tag.Integer) list.ReadEncodedValue();
         list.ReadSequence();
         var issuer = new X500DistinguishedName(list.ReadEncodedValue().Span);
         while (list.HasData && list.PeekTag() != Asn1Tag.Sequence) list.ReadEncodedValue();
         if (!list.HasData) return;
-        for (var entries = list.ReadSequence(); entries.HasData;) _named.Add(NameOf(issuer, entries.ReadSequence().ReadIntegerBytes().Span));
+        for (var entries = list.ReadSequence(); entries.HasData;) _revoked.Add(KeyOf(issuer, entries.ReadSequence().ReadIntegerBytes().Span));
     }
 }

@@ -21,7 +21,7 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal string? PasswordFile { get; init; }
 
     /// <summary>A file of revoked certificates; null for none.</summary>
-    internal string? Withdrawn { get; init; }
+    internal string? RevokedFile { get; init; }
 
     /// <summary>
     /// True for a certificate presented to clients, whose trust stores are unknown. False for one presented to brokers, which trust the configured
@@ -30,17 +30,17 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
     internal bool IsForClients { get; init; }
 
     /// <summary>The certificate's audience, for log messages.</summary>
-    internal string Others => IsForClients ? "clients" : "other brokers";
+    internal string Audience => IsForClients ? "clients" : "other brokers";
 
     /// <summary>Hashes the files' current contents.</summary>
     /// <exception cref="TlsFileException">A file cannot be read.</exception>
     internal byte[] Digest()
     {
         using var digest = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("revoked", Withdrawn)];
+        ReadOnlySpan<(string, string?)> all = [("certificate", certificate), ("key", key), ("passwordFile", PasswordFile), ("ca", ca), ("revoked", RevokedFile)];
         foreach (var (name, path) in all)
         {
-            if (path is not null) digest.AppendData(Reading(name, path, File.ReadAllBytes));
+            if (path is not null) digest.AppendData(ReadOrThrow(name, path, File.ReadAllBytes));
         }
 
         return digest.GetHashAndReset();
@@ -59,33 +59,33 @@ internal sealed class TlsFiles(string section, string certificate, string? key, 
 
     private TlsCredentials Read(DateTimeOffset now, bool areDatesChecked)
     {
-        var withdrawn = Withdrawn is null ? null : Reading("revoked", Withdrawn, RevocationList.Read);
-        var authorities = ca is null ? null : new TrustedAuthorities(ca, Reading("ca", ca, CertificateReader.ReadPem), withdrawn);
-        var (own, chain) = ReadOwn();
+        var revoked = RevokedFile is null ? null : ReadOrThrow("revoked", RevokedFile, RevocationList.Read);
+        var authorities = ca is null ? null : new TrustedAuthorities(ca, ReadOrThrow("ca", ca, CertificateReader.ReadPem), revoked);
+        var (leaf, chain) = ReadLocalCertificate();
         var (problem, firstToExpire) = IsForClients || authorities is null
-            ? (LocalCertificateValidator.ProblemForClients(own, areDatesChecked ? now : null), own)
-            : LocalCertificateValidator.Check(own, chain, authorities, now);
+            ? (LocalCertificateValidator.ProblemForClients(leaf, areDatesChecked ? now : null), leaf)
+            : LocalCertificateValidator.Check(leaf, chain, authorities, now);
         if (problem is not null) throw Unusable("certificate", certificate, problem);
-        own = CertificateLoader.WithStoredKey(own);
+        leaf = CertificateLoader.WithStoredKey(leaf);
         var trust = IsForClients ? authorities?.ToAdvertise() : null;
-        return new TlsCredentials(SslStreamCertificateContext.Create(own, chain, offline: true, trust), authorities, firstToExpire);
+        return new TlsCredentials(SslStreamCertificateContext.Create(leaf, chain, offline: true, trust), authorities, firstToExpire);
     }
 
-    private (X509Certificate2 Own, X509Certificate2Collection Chain) ReadOwn()
+    private (X509Certificate2 Own, X509Certificate2Collection Chain) ReadLocalCertificate()
     {
-        var password = PasswordFile is null ? null : Reading("passwordFile", PasswordFile, static path => File.ReadAllText(path).Trim());
-        if (Reading("certificate", certificate, CertificateReader.IsPkcs12))
+        var password = PasswordFile is null ? null : ReadOrThrow("passwordFile", PasswordFile, static path => File.ReadAllText(path).Trim());
+        if (ReadOrThrow("certificate", certificate, CertificateReader.IsPkcs12))
         {
             if (key is not null) throw Unusable("key", key, $"{certificate} is a PKCS#12 file and already contains the key; remove this setting");
-            return Reading("certificate", certificate, path => CertificateReader.ReadPkcs12(path, password));
+            return ReadOrThrow("certificate", certificate, path => CertificateReader.ReadPkcs12(path, password));
         }
 
-        var chain = Reading("certificate", certificate, CertificateReader.ReadPem);
+        var chain = ReadOrThrow("certificate", certificate, CertificateReader.ReadPem);
         chain.RemoveAt(0);
-        return (Reading(key is null ? "certificate" : "key", key ?? certificate, path => CertificateReader.ReadPemWithKey(certificate, path, password)), chain);
+        return (ReadOrThrow(key is null ? "certificate" : "key", key ?? certificate, path => CertificateReader.ReadPemWithKey(certificate, path, password)), chain);
     }
 
-    private T Reading<T>(string name, string path, Func<string, T> read)
+    private T ReadOrThrow<T>(string name, string path, Func<string, T> read)
     {
         try
         {

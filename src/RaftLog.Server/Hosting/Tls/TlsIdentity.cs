@@ -18,7 +18,7 @@ internal sealed class TlsIdentity : IDisposable
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
 
     private readonly TlsFiles _files;
-    private readonly Action<string, DateTimeOffset> _showExpiry;
+    private readonly Action<string, DateTimeOffset> _reportExpiry;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
     private readonly Lock _gate = new();
@@ -30,13 +30,13 @@ internal sealed class TlsIdentity : IDisposable
 
     /// <summary>Reads the files.</summary>
     /// <param name="files">The certificate files.</param>
-    /// <param name="showExpiry">Receives the section name and the earliest expiry, at startup and after each renewal.</param>
+    /// <param name="reportExpiry">Receives the section name and the earliest expiry, at startup and after each renewal.</param>
     /// <param name="time">The clock for certificate validity checks.</param>
     /// <param name="logger">Logs certificate renewals and expiry.</param>
     /// <exception cref="BrokerStartException">A file is unreadable, or peers would not accept its contents.</exception>
-    internal TlsIdentity(TlsFiles files, Action<string, DateTimeOffset> showExpiry, TimeProvider time, ILogger logger)
+    internal TlsIdentity(TlsFiles files, Action<string, DateTimeOffset> reportExpiry, TimeProvider time, ILogger logger)
     {
-        (_files, _showExpiry, _time, _logger) = (files, showExpiry, time, logger);
+        (_files, _reportExpiry, _time, _logger) = (files, reportExpiry, time, logger);
         try
         {
             _digest = files.Digest();
@@ -47,8 +47,8 @@ internal sealed class TlsIdentity : IDisposable
             throw new BrokerStartException(e.Message, e);
         }
 
-        _showExpiry(files.Section, _credentials.Expiry);
-        WarnOfDates(_credentials);
+        _reportExpiry(files.Section, _credentials.Expiry);
+        WarnAboutValidity(_credentials);
     }
 
     /// <inheritdoc/>
@@ -68,12 +68,12 @@ internal sealed class TlsIdentity : IDisposable
             try
             {
                 var digest = _files.Digest();
-                if (!digest.AsSpan().SequenceEqual(_digest)) Renew(digest);
+                if (!digest.AsSpan().SequenceEqual(_digest)) Reload(digest);
                 _problem = null;
             }
             catch (TlsFileException e)
             {
-                if (_problem != e.Message) Log.CertificateNotRenewed(_logger, _files.Others, e.Message);
+                if (_problem != e.Message) Log.CertificateNotRenewed(_logger, _files.Audience, e.Message);
                 _problem = e.Message;
             }
 
@@ -81,20 +81,20 @@ internal sealed class TlsIdentity : IDisposable
         }
     }
 
-    private void Renew(byte[] digest)
+    private void Reload(byte[] digest)
     {
         var renewed = _files.Read(_time.GetUtcNow());
         Volatile.Write(ref _credentials, renewed);
         _digest = digest;
-        _showExpiry(_files.Section, renewed.Expiry);
-        Log.CertificateRenewed(_logger, _files.Others, renewed.Own.TargetCertificate.Subject, renewed.Own.TargetCertificate.NotAfter);
+        _reportExpiry(_files.Section, renewed.Expiry);
+        Log.CertificateRenewed(_logger, _files.Audience, renewed.Local.TargetCertificate.Subject, renewed.Local.TargetCertificate.NotAfter);
     }
 
     private void Check()
     {
         try
         {
-            WarnOfDates(Current());
+            WarnAboutValidity(Current());
         }
         catch (Exception e)
         {
@@ -103,15 +103,15 @@ internal sealed class TlsIdentity : IDisposable
         }
     }
 
-    private void WarnOfDates(TlsCredentials credentials)
+    private void WarnAboutValidity(TlsCredentials credentials)
     {
         var now = _time.GetUtcNow();
         var left = credentials.Expiry - now;
-        var start = new DateTimeOffset(credentials.Own.TargetCertificate.NotBefore);
+        var start = new DateTimeOffset(credentials.Local.TargetCertificate.NotBefore);
         if ((left > WarningTime && start <= now) || now - _warnedAt < WarningInterval) return;
         _warnedAt = now;
-        if (start > now) Log.CertificateTooEarly(_logger, credentials.Own.TargetCertificate.Subject, _files.Section, start.UtcDateTime, now.UtcDateTime, _files.Others);
-        else if (left > TimeSpan.Zero) Log.CertificateExpires(_logger, credentials.FirstToExpire.Subject, _files.Section, (int)left.TotalDays, _files.Others);
-        else Log.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Others);
+        if (start > now) Log.CertificateTooEarly(_logger, credentials.Local.TargetCertificate.Subject, _files.Section, start.UtcDateTime, now.UtcDateTime, _files.Audience);
+        else if (left > TimeSpan.Zero) Log.CertificateExpires(_logger, credentials.FirstToExpire.Subject, _files.Section, (int)left.TotalDays, _files.Audience);
+        else Log.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Audience);
     }
 }

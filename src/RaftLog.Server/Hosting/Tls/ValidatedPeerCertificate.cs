@@ -8,14 +8,14 @@ namespace RaftLog.Server.Hosting.Tls;
 /// <param name="path">The certificate chain up to its CA, as raw bytes because the chain's objects are disposed after the handshake.</param>
 internal sealed class ValidatedPeerCertificate(TlsIdentity identity, TrustedAuthorities authorities, byte[][] path) : IValidatedPeerCertificate
 {
-    private volatile TrustedAuthorities _believedBy = authorities;
+    private volatile TrustedAuthorities _validatedBy = authorities;
 
     /// <inheritdoc/>
     public string? Problem()
     {
-        if (identity.Latest.Authorities is not { } latest || latest == _believedBy) return null;
-        if (latest.ProblemWithOpen(path) is { } problem) return problem;
-        _believedBy = latest;
+        if (identity.Latest.Authorities is not { } latest || latest == _validatedBy) return null;
+        if (latest.Revalidate(path) is { } problem) return problem;
+        _validatedBy = latest;
         return null;
     }
 }

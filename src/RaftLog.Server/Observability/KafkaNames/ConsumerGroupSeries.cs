@@ -21,7 +21,7 @@ internal sealed class ConsumerGroupSeries
     internal ConsumerGroupSeries(MetricFactory factory, bool perPartition)
     {
         const string Group = "consumergroup";
-        _partitionsMax = perPartition ? GroupMetrics.LagsShownMax : 0;
+        _partitionsMax = perPartition ? GroupMetrics.LagSeriesMax : 0;
         _set = new SeriesSet(factory);
         _members = _set.Add("kafka_consumergroup_members", "Members of the group.", Group);
         _offset = _set.Add("kafka_consumergroup_current_offset", "The group's committed offset; -1 if there is none.", Group, "topic", "partition");
@@ -30,7 +30,7 @@ internal sealed class ConsumerGroupSeries
         _lagSum = _set.Add("kafka_consumergroup_lag_sum", "Sum of the group's lags in the topic.", Group, "topic");
     }
 
-    internal void Show(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends, ILayoutSource layout)
+    internal void Publish(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends, ILayoutSource layout)
     {
         _set.Begin();
         foreach (var group in groups)
@@ -39,14 +39,14 @@ internal sealed class ConsumerGroupSeries
             foreach (var topic in group.Offsets.Where(static offset => offset.Position >= 0).GroupBy(static offset => offset.Topic, StringComparer.Ordinal))
             {
                 var committed = topic.ToDictionary(static offset => offset.Partition, static offset => offset.Position);
-                Show(group.GroupId, topic.Key, layout.PartitionCountOf(topic.Key), committed, ends);
+                Publish(group.GroupId, topic.Key, layout.PartitionCountOf(topic.Key), committed, ends);
             }
         }
 
         _set.End();
     }
 
-    private void Show(string group, string topic, int partitions, Dictionary<int, long> committed, IReadOnlyDictionary<TopicPartition, long> ends)
+    private void Publish(string group, string topic, int partitions, Dictionary<int, long> committed, IReadOnlyDictionary<TopicPartition, long> ends)
     {
         _offsetSum.Set(committed.Values.Sum(static position => (double)position), group, topic);
 

@@ -49,7 +49,7 @@ internal sealed class ControllerSeries
         _imbalance = factory.CreateGauge(Jmx + "preferredreplicaimbalancecount", "Partitions not led by their preferred replica; 0 on all but the controller.");
     }
 
-    internal void Show(in ClusterSample cluster, ILayoutSource? source)
+    internal void Publish(in ClusterSample cluster, ILayoutSource? source)
     {
         var layout = cluster.IsController ? source : null;
         var brokers = layout?.Brokers().ToList() ?? [];
@@ -59,7 +59,7 @@ internal sealed class ControllerSeries
         _set.Begin();
         foreach (var (id, address) in brokers) _brokerInfo.Set(1, Label(id), address);
         foreach (var (topic, count) in topics) _partitions.Set(count, topic);
-        if (_perPartition) partitions.ForEach(Show);
+        if (_perPartition) partitions.ForEach(Publish);
         _set.End();
 
         if (layout is null) _brokers.Unpublish();
@@ -73,7 +73,7 @@ internal sealed class ControllerSeries
         _imbalance.Set(partitions.Count(static partition => partition.LeaderId != partition.PreferredLeaderId));
     }
 
-    private void Show(PartitionLayout partition)
+    private void Publish(PartitionLayout partition)
     {
         string[] labels = [partition.Topic, Label(partition.Partition)];
         if (partition.LeaderId >= 0) _leader.Set(partition.LeaderId, labels);

@@ -23,16 +23,16 @@ internal sealed class KafkaNamedMetrics(MetricFactory factory, TopicMetrics topi
     internal void ReadFrom(ILayoutSource layout) => _layout = layout;
 
     /// <summary>Updates the series for the cluster and this broker's replicas. Called by one scrape at a time.</summary>
-    internal void Show(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
+    internal void Publish(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
     {
-        _controller.Show(cluster, _layout);
-        _replicas.Show(cluster, partitions);
-        _traffic.Show();
+        _controller.Publish(cluster, _layout);
+        _replicas.Publish(cluster, partitions);
+        _traffic.Publish();
     }
 
     /// <summary>Updates the series for the groups that this broker coordinates. Called by one scrape at a time.</summary>
-    internal void Show(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends)
+    internal void Publish(IReadOnlyList<GroupSample> groups, IReadOnlyDictionary<TopicPartition, long> ends)
     {
-        if (_layout is { } layout) _groups.Show(groups, ends, layout);
+        if (_layout is { } layout) _groups.Publish(groups, ends, layout);
     }
 }

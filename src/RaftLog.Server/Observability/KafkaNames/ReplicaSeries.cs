@@ -9,7 +9,7 @@ internal sealed class ReplicaSeries
     private const string Jmx = "kafka_server_replicamanager_";
 
     private readonly SeriesSet _set;
-    private readonly Gauge _moving;
+    private readonly Gauge _reassigning;
     private readonly (Gauge Gauge, Func<PartitionSample, bool> Counts)[] _counts;
     private readonly (ExpiringGaugeSeries Series, Func<PartitionSample, long> ValueOf)[] _ofReplicas = [];
     private readonly (ExpiringGaugeSeries Series, Func<PartitionSample, long> ValueOf)[] _ofLeaders = [];
@@ -17,7 +17,7 @@ internal sealed class ReplicaSeries
     internal ReplicaSeries(MetricFactory factory, bool perPartition)
     {
         _set = new SeriesSet(factory);
-        _moving = factory.CreateGauge(Jmx + "reassigningpartitions", "Partitions led by this broker with a reassignment in progress.");
+        _reassigning = factory.CreateGauge(Jmx + "reassigningpartitions", "Partitions led by this broker with a reassignment in progress.");
         _counts =
         [
             (factory.CreateGauge(Jmx + "partitioncount", "Replicas on this broker."), static _ => true),
@@ -48,9 +48,9 @@ internal sealed class ReplicaSeries
         ];
     }
 
-    internal void Show(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
+    internal void Publish(in ClusterSample cluster, IReadOnlyList<PartitionSample> partitions)
     {
-        _moving.Set(cluster.Moves);
+        _reassigning.Set(cluster.Moves);
         foreach (var (gauge, counts) in _counts) gauge.Set(partitions.Count(counts));
 
         _set.Begin();

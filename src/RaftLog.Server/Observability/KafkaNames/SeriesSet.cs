@@ -12,7 +12,7 @@ internal sealed class SeriesSet(MetricFactory factory)
     internal static string Label(int number) => number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Kafka has no booleans in its metrics.</summary>
-    internal static int Flag(bool isSo) => isSo ? 1 : 0;
+    internal static int Flag(bool condition) => condition ? 1 : 0;
 
     internal ExpiringGaugeSeries Add(string name, string help, params string[] labels)
     {

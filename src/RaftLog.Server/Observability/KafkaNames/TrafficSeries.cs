@@ -23,7 +23,7 @@ internal sealed class TrafficSeries(MetricFactory factory, TopicMetrics topics, 
     private readonly Gauge _connections = factory.CreateGauge(
         "kafka_server_socket_server_metrics_connection_count", "Client connections that are open.", "listener", "networkProcessor");
 
-    internal void Show()
+    internal void Publish()
     {
         var (byTopic, all) = topics.Sample();
         byTopic[AllTopics] = all;

@@ -21,40 +21,40 @@ internal sealed class AclAuthorizer(Func<ImmutableSortedSet<StandardAcl>> curren
     internal Func<bool> AllowsEveryoneIfNoAcl { get; init; } = static () => false;
 
     /// <inheritdoc/>
-    public bool HasRules => true;
+    public bool HasAcls => true;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail) =>
-        Ask(context.Client, new(operation, resource, name), isKept: onRefusal != OnDenial.LeaveOut);
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail) =>
+        Authorize(context.Client, new(operation, resource, name), isCacheable: onDenial != OnDenial.Omit);
 
     /// <inheritdoc/>
-    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
-        Ask(context.Client, new(operation, resource, null), isKept: true);
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) =>
+        Authorize(context.Client, new(operation, resource, null), isCacheable: true);
 
     /// <param name="client">The client.</param>
-    /// <param name="question">The operation and resource.</param>
-    /// <param name="isKept">
+    /// <param name="key">The operation and resource.</param>
+    /// <param name="isCacheable">
     /// False to skip caching for resources that the client did not name. Thousands of connections listing thousands of topics would otherwise exhaust
     /// memory.
     /// </param>
-    private bool Ask(ClientIdentity client, in AuthorizationCache.AuthorizationKey question, bool isKept)
+    private bool Authorize(ClientIdentity client, in AuthorizationCache.AuthorizationKey key, bool isCacheable)
     {
-        var (rules, principal) = (current(), client.Principal);
-        var known = client.AuthorizationCache;
-        if (known is null || !known.AreOf(rules, principal)) client.AuthorizationCache = known = new AuthorizationCache(rules, principal);
-        if (known.TryGet(question, out var isAllowed)) return isAllowed;
-        var search = new AclEvaluator(rules, principal, client.Address.Address, question.Operation, question.Resource);
+        var (acls, principal) = (current(), client.Principal);
+        var cache = client.AuthorizationCache;
+        if (cache is null || !cache.IsValidFor(acls, principal)) client.AuthorizationCache = cache = new AuthorizationCache(acls, principal);
+        if (cache.TryGet(key, out var isAllowed)) return isAllowed;
+        var evaluator = new AclEvaluator(acls, principal, client.Address.Address, key.Operation, key.Resource);
         isAllowed = _superUsers.Contains(principal)
-            || (question.Name is { } name ? search.Allows(name) : search.AllowsSome())
-            || (AllowsEveryoneIfNoAcl() && !HasAcl(rules, question));
-        if (isKept) known.Add(question, isAllowed);
+            || (key.Name is { } name ? evaluator.Allows(name) : evaluator.AllowsAny())
+            || (AllowsEveryoneIfNoAcl() && !HasAcl(acls, key));
+        if (isCacheable) cache.Add(key, isAllowed);
         return isAllowed;
     }
 
-    private bool HasAcl(ImmutableSortedSet<StandardAcl> rules, in AuthorizationCache.AuthorizationKey question)
+    private bool HasAcl(ImmutableSortedSet<StandardAcl> acls, in AuthorizationCache.AuthorizationKey key)
     {
         var withAcls = _withAcls;
-        if (withAcls is null || !withAcls.AreOf(rules)) _withAcls = withAcls = new ResourcesWithAcls(rules);
-        return withAcls.Contains(question.Resource, question.Name);
+        if (withAcls is null || !withAcls.IsValidFor(acls)) _withAcls = withAcls = new ResourcesWithAcls(acls);
+        return withAcls.Contains(key.Resource, key.Name);
     }
 }

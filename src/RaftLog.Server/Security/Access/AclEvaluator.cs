@@ -9,15 +9,15 @@ namespace RaftLog.Server.Security.Access;
 /// Evaluates the ACLs for one client, operation and resource type. Deny overrides Allow, and the default is to deny. Uses a few binary searches
 /// instead of scanning the ACLs.
 /// </summary>
-/// <param name="rules">The ACLs, sorted by <see cref="StandardAcl.Order"/>.</param>
+/// <param name="acls">The ACLs, sorted by <see cref="StandardAcl.Order"/>.</param>
 /// <param name="principal">The client's principal.</param>
 /// <param name="address">The client's address.</param>
 /// <param name="operation">The requested operation.</param>
 /// <param name="resource">The resource type.</param>
 internal readonly struct AclEvaluator(
-    ImmutableSortedSet<StandardAcl> rules, string principal, IPAddress address, AclOperation operation, AclResource resource)
+    ImmutableSortedSet<StandardAcl> acls, string principal, IPAddress address, AclOperation operation, AclResource resource)
 {
-    private readonly IPAddress _address = Plain(address);
+    private readonly IPAddress _address = Normalize(address);
 
     /// <summary>True if the operation is allowed on the named resource.</summary>
     internal bool Allows(string name)
@@ -29,19 +29,19 @@ internal readonly struct AclEvaluator(
     /// <summary>
     /// True if <see cref="Allows"/> holds for at least one possible name. An allowed prefix qualifies unless an ACL denies the whole prefix.
     /// </summary>
-    internal bool AllowsSome() => AllowsSome(principal) || AllowsSome(StandardAcl.Everybody);
+    internal bool AllowsAny() => AllowsAny(principal) || AllowsAny(StandardAcl.WildcardPrincipal);
 
-    private bool AllowsSome(string who)
+    private bool AllowsAny(string aclPrincipal)
     {
         foreach (var pattern in (ReadOnlySpan<AclPattern>)[AclPattern.Literal, AclPattern.Prefixed])
         {
-            for (var i = FirstFrom(who, pattern, ""); i < rules.Count && IsAbout(rules[i], who, pattern); i++)
+            for (var i = LowerBound(aclPrincipal, pattern, ""); i < acls.Count && Matches(acls[i], aclPrincipal, pattern); i++)
             {
-                var rule = rules[i];
-                if (rule.Permission != AclPermission.Allow || !Applies(rule)) continue;
+                var acl = acls[i];
+                if (acl.Permission != AclPermission.Allow || !Applies(acl)) continue;
                 var isAllowed = false;
-                var isEveryName = pattern == AclPattern.Literal && rule.Name == StandardAcl.AnyName;
-                if (!Denies(isEveryName ? "" : rule.Name, isExact: pattern == AclPattern.Literal && !isEveryName, ref isAllowed)) return true;
+                var isEveryName = pattern == AclPattern.Literal && acl.Name == StandardAcl.AnyName;
+                if (!Denies(isEveryName ? "" : acl.Name, isExact: pattern == AclPattern.Literal && !isEveryName, ref isAllowed)) return true;
             }
         }
 
@@ -50,20 +50,20 @@ internal readonly struct AclEvaluator(
 
     /// <summary>True if an ACL denies the name. If <paramref name="isExact"/> is false, the ACL must deny every name with that prefix.</summary>
     private bool Denies(string name, bool isExact, ref bool isAllowed) =>
-        Denies(principal, name, isExact, ref isAllowed) || Denies(StandardAcl.Everybody, name, isExact, ref isAllowed);
+        Denies(principal, name, isExact, ref isAllowed) || Denies(StandardAcl.WildcardPrincipal, name, isExact, ref isAllowed);
 
-    private bool Denies(string who, string name, bool isExact, ref bool isAllowed) =>
-        (isExact && DeniesAt(who, AclPattern.Literal, name, ref isAllowed))
-        || DeniesAt(who, AclPattern.Literal, StandardAcl.AnyName, ref isAllowed)
-        || DeniesByPrefix(who, name, ref isAllowed);
+    private bool Denies(string aclPrincipal, string name, bool isExact, ref bool isAllowed) =>
+        (isExact && DeniesAt(aclPrincipal, AclPattern.Literal, name, ref isAllowed))
+        || DeniesAt(aclPrincipal, AclPattern.Literal, StandardAcl.AnyName, ref isAllowed)
+        || DeniesByPrefix(aclPrincipal, name, ref isAllowed);
 
     /// <summary>Evaluates the ACLs with exactly this pattern and name.</summary>
-    private bool DeniesAt(string who, AclPattern pattern, string name, ref bool isAllowed)
+    private bool DeniesAt(string aclPrincipal, AclPattern pattern, string name, ref bool isAllowed)
     {
-        for (var i = FirstFrom(who, pattern, name); i < rules.Count && rules[i].Name == name && IsAbout(rules[i], who, pattern); i++)
+        for (var i = LowerBound(aclPrincipal, pattern, name); i < acls.Count && acls[i].Name == name && Matches(acls[i], aclPrincipal, pattern); i++)
         {
-            if (!Applies(rules[i])) continue;
-            if (rules[i].Permission == AclPermission.Deny) return true;
+            if (!Applies(acls[i])) continue;
+            if (acls[i].Permission == AclPermission.Deny) return true;
             isAllowed = true;
         }
 
@@ -74,17 +74,17 @@ internal readonly struct AclEvaluator(
     /// Evaluates the ACLs for each prefix of the name, longest first. Prefixes sort before the name, so the nearest preceding ACL bounds the length
     /// of the next possible match.
     /// </summary>
-    private bool DeniesByPrefix(string who, string name, ref bool isAllowed)
+    private bool DeniesByPrefix(string aclPrincipal, string name, ref bool isAllowed)
     {
         while (name.Length > 0)
         {
-            var last = FirstFrom(who, AclPattern.Prefixed, name + '\0') - 1;
-            if (last < 0 || !IsAbout(rules[last], who, AclPattern.Prefixed)) return false;
-            var found = rules[last].Name;
+            var last = LowerBound(aclPrincipal, AclPattern.Prefixed, name + '\0') - 1;
+            if (last < 0 || !Matches(acls[last], aclPrincipal, AclPattern.Prefixed)) return false;
+            var found = acls[last].Name;
             var common = found.AsSpan().CommonPrefixLength(name);
             if (common == found.Length)
             {
-                if (DeniesAt(who, AclPattern.Prefixed, found, ref isAllowed)) return true;
+                if (DeniesAt(aclPrincipal, AclPattern.Prefixed, found, ref isAllowed)) return true;
                 common--;
             }
 
@@ -95,18 +95,18 @@ internal readonly struct AclEvaluator(
     }
 
     /// <summary>Returns the index of the first ACL for the name, or its insertion point.</summary>
-    private int FirstFrom(string who, AclPattern pattern, string name)
+    private int LowerBound(string aclPrincipal, AclPattern pattern, string name)
     {
-        var place = rules.IndexOf(new StandardAcl(who, resource, pattern, name, "", AclOperation.Unknown, AclPermission.Unknown));
-        return place < 0 ? ~place : place;
+        var index = acls.IndexOf(new StandardAcl(aclPrincipal, resource, pattern, name, "", AclOperation.Unknown, AclPermission.Unknown));
+        return index < 0 ? ~index : index;
     }
 
-    private bool IsAbout(StandardAcl rule, string who, AclPattern pattern) =>
-        rule.Resource == resource && rule.Pattern == pattern && rule.Principal == who;
+    private bool Matches(StandardAcl acl, string aclPrincipal, AclPattern pattern) =>
+        acl.Resource == resource && acl.Pattern == pattern && acl.Principal == aclPrincipal;
 
-    private bool Applies(StandardAcl rule) =>
-        (rule.Operation == AclOperation.All || rule.Operation == operation || (rule.Permission == AclPermission.Allow && Implies(rule.Operation)))
-        && (rule.Host == StandardAcl.AnyHost || (IPAddress.TryParse(rule.Host, out var host) && Plain(host).Equals(_address)));
+    private bool Applies(StandardAcl acl) =>
+        (acl.Operation == AclOperation.All || acl.Operation == operation || (acl.Permission == AclPermission.Allow && Implies(acl.Operation)))
+        && (acl.Host == StandardAcl.AnyHost || (IPAddress.TryParse(acl.Host, out var host) && Normalize(host).Equals(_address)));
 
     /// <summary>Applies Kafka's implied operations, such as Write implying Describe. Only Allow ACLs imply other operations.</summary>
     private bool Implies(AclOperation allowed) => operation switch
@@ -117,7 +117,7 @@ internal readonly struct AclEvaluator(
     };
 
     /// <summary>Normalizes an address: unmaps IPv4-mapped IPv6 addresses and drops the scope id of link-local addresses.</summary>
-    private static IPAddress Plain(IPAddress address) =>
+    private static IPAddress Normalize(IPAddress address) =>
         address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
         : address.IsIPv6LinkLocal ? new IPAddress(address.GetAddressBytes())
         : address;

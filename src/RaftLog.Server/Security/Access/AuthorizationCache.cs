@@ -6,48 +6,48 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security.Access;
 
 /// <summary>Caches one client's authorization results until the ACLs change. Thread-safe.</summary>
-/// <param name="rules">The ACLs that produced the results.</param>
+/// <param name="acls">The ACLs that produced the results.</param>
 /// <param name="principal">The principal that the results apply to.</param>
-internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> rules, string principal)
+internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> acls, string principal)
 {
     /// <summary>Bounds the cache: there can be thousands of clients, and each can send unlimited names.</summary>
-    private const int AnswersMax = 500;
+    private const int EntriesMax = 500;
 
     private const int CharsMax = 16 * 1024;
 
-    private readonly ConcurrentDictionary<AuthorizationKey, CachedAuthorization> _answers = new(concurrencyLevel: 1, capacity: 7);
+    private readonly ConcurrentDictionary<AuthorizationKey, CachedAuthorization> _entries = new(concurrencyLevel: 1, capacity: 7);
     private CachedAuthorization? _last;
     private int _count;
     private int _chars;
 
     /// <summary>False once the ACLs or the client's principal have changed.</summary>
-    internal bool AreOf(ImmutableSortedSet<StandardAcl> current, string client) =>
-        ReferenceEquals(rules, current) && (ReferenceEquals(principal, client) || principal == client);
+    internal bool IsValidFor(ImmutableSortedSet<StandardAcl> current, string client) =>
+        ReferenceEquals(acls, current) && (ReferenceEquals(principal, client) || principal == client);
 
-    internal bool TryGet(in AuthorizationKey question, out bool isAllowed)
+    internal bool TryGet(in AuthorizationKey key, out bool isAllowed)
     {
         // Try the previous result first: a fetch authorizes each partition, and consecutive partitions usually share a topic.
-        var answer = Volatile.Read(ref _last);
-        if (answer is null || !answer.Question.IsSame(question))
+        var entry = Volatile.Read(ref _last);
+        if (entry is null || !entry.Key.IsSame(key))
         {
-            if (!_answers.TryGetValue(question, out answer))
+            if (!_entries.TryGetValue(key, out entry))
             {
                 isAllowed = false;
                 return false;
             }
 
-            Volatile.Write(ref _last, answer);
+            Volatile.Write(ref _last, entry);
         }
 
-        isAllowed = answer.IsAllowed;
+        isAllowed = entry.IsAllowed;
         return true;
     }
 
-    internal void Add(in AuthorizationKey question, bool isAllowed)
+    internal void Add(in AuthorizationKey key, bool isAllowed)
     {
-        var chars = question.Name?.Length ?? 0;
-        if (Volatile.Read(ref _count) >= AnswersMax || Volatile.Read(ref _chars) + chars > CharsMax) return;
-        if (!_answers.TryAdd(question, new CachedAuthorization(question, isAllowed))) return;
+        var chars = key.Name?.Length ?? 0;
+        if (Volatile.Read(ref _count) >= EntriesMax || Volatile.Read(ref _chars) + chars > CharsMax) return;
+        if (!_entries.TryAdd(key, new CachedAuthorization(key, isAllowed))) return;
         Interlocked.Increment(ref _count);
         Interlocked.Add(ref _chars, chars);
     }
@@ -66,5 +66,5 @@ internal sealed class AuthorizationCache(ImmutableSortedSet<StandardAcl> rules, 
         public override int GetHashCode() => (Name?.GetHashCode(StringComparison.Ordinal) ?? 0) ^ ((int)Operation << 8) ^ (int)Resource;
     }
 
-    private sealed record CachedAuthorization(AuthorizationKey Question, bool IsAllowed);
+    private sealed record CachedAuthorization(AuthorizationKey Key, bool IsAllowed);
 }

@@ -8,13 +8,13 @@ namespace RaftLog.Server.Security.Access;
 /// </summary>
 internal sealed class DenialLogLimiter(TimeProvider time)
 {
-    private const int RefusalsMax = 20;
+    private const int DenialsMax = 20;
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Keyed by API, so that a listing of many resources does not hide a denied change. Names can be long, so only their hashes are stored.
     /// </summary>
-    private readonly Dictionary<ApiKey, HashSet<(AclOperation Operation, AclResource Resource, int Name)>> _told = [];
+    private readonly Dictionary<ApiKey, HashSet<(AclOperation Operation, AclResource Resource, int Name)>> _logged = [];
     private long _since = time.GetTimestamp();
 
     /// <summary>Returns true if the denial should be logged. Each distinct denial is logged at most once a minute.</summary>
@@ -23,20 +23,20 @@ internal sealed class DenialLogLimiter(TimeProvider time)
     /// <param name="resource">The resource type.</param>
     /// <param name="name">The resource's name.</param>
     /// <param name="isOverLimit">True if the denial is new but suppressed because this minute's limit was reached.</param>
-    internal bool IsNews(ApiKey api, AclOperation operation, AclResource resource, string name, out bool isOverLimit)
+    internal bool ShouldLog(ApiKey api, AclOperation operation, AclResource resource, string name, out bool isOverLimit)
     {
-        lock (_told)
+        lock (_logged)
         {
             if (time.GetElapsedTime(_since) >= Interval)
             {
-                _told.Clear();
+                _logged.Clear();
                 _since = time.GetTimestamp();
             }
 
-            if (!_told.TryGetValue(api, out var told)) _told[api] = told = [];
+            if (!_logged.TryGetValue(api, out var logged)) _logged[api] = logged = [];
             var denial = (operation, resource, name.GetHashCode(StringComparison.Ordinal));
-            isOverLimit = told.Count >= RefusalsMax && !told.Contains(denial);
-            return !isOverLimit && told.Add(denial);
+            isOverLimit = logged.Count >= DenialsMax && !logged.Contains(denial);
+            return !isOverLimit && logged.Add(denial);
         }
     }
 }

@@ -5,15 +5,15 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security.Access;
 
 /// <summary>The resources that any ACL matches, whatever its principal, host and operation. Immutable.</summary>
-internal sealed class ResourcesWithAcls(ImmutableSortedSet<StandardAcl> rules)
+internal sealed class ResourcesWithAcls(ImmutableSortedSet<StandardAcl> acls)
 {
     private readonly HashSet<(AclResource Resource, AclPattern Pattern, string Name)> _patterns =
-        [.. rules.Select(static rule => (rule.Resource, rule.Pattern, rule.Name))];
+        [.. acls.Select(static acl => (acl.Resource, acl.Pattern, acl.Name))];
 
     private readonly int[] _prefixLengths =
-        [.. rules.Where(static rule => rule.Pattern == AclPattern.Prefixed).Select(static rule => rule.Name.Length).Distinct()];
+        [.. acls.Where(static acl => acl.Pattern == AclPattern.Prefixed).Select(static acl => acl.Name.Length).Distinct()];
 
-    internal bool AreOf(ImmutableSortedSet<StandardAcl> current) => ReferenceEquals(rules, current);
+    internal bool IsValidFor(ImmutableSortedSet<StandardAcl> current) => ReferenceEquals(acls, current);
 
     /// <param name="resource">The resource type.</param>
     /// <param name="name">The resource's name; null asks whether ACLs match every name.</param>

@@ -19,16 +19,16 @@ internal sealed class AuditTopic : IAsyncDisposable
 
     private const int BatchMax = 100;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The time allowed for writing queued events at shutdown.</summary>
-    private static readonly TimeSpan LastChance = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    private readonly Channel<InternalRecord> _waiting = Channel.CreateBounded<InternalRecord>(new BoundedChannelOptions(EventsMax) { SingleReader = true });
-    private readonly CancellationTokenSource _end = new();
+    private readonly Channel<InternalRecord> _queue = Channel.CreateBounded<InternalRecord>(new BoundedChannelOptions(EventsMax) { SingleReader = true });
+    private readonly CancellationTokenSource _stopping = new();
     private readonly string _name;
     private readonly IClusterMetadata _cluster;
     private readonly InternalProducer _records;
@@ -51,13 +51,13 @@ internal sealed class AuditTopic : IAsyncDisposable
     }
 
     /// <summary>Queues an event. Never blocks.</summary>
-    /// <param name="told">The event.</param>
+    /// <param name="auditEvent">The event.</param>
     /// <param name="isChange">False for events that any client can trigger at will. They may fill only half of the queue.</param>
-    internal void Add(AuditEvent told, bool isChange = true)
+    internal void Add(AuditEvent auditEvent, bool isChange = true)
     {
         var now = _time.GetUtcNow();
-        var hasRoom = isChange || _waiting.Reader.Count < EventsMax / 2;
-        if (hasRoom && _waiting.Writer.TryWrite(new InternalRecord(now.ToUnixTimeMilliseconds(), Encode(told, now)))) return;
+        var hasRoom = isChange || _queue.Reader.Count < EventsMax / 2;
+        if (hasRoom && _queue.Writer.TryWrite(new InternalRecord(now.ToUnixTimeMilliseconds(), Encode(auditEvent, now)))) return;
         _dropped();
         Log.AuditDropped(_logger, _name, EventsMax);
     }
@@ -65,12 +65,12 @@ internal sealed class AuditTopic : IAsyncDisposable
     /// <summary>Writes the queued events, with a short timeout.</summary>
     public async ValueTask DisposeAsync()
     {
-        _waiting.Writer.TryComplete();
-        _end.CancelAfter(LastChance);
+        _queue.Writer.TryComplete();
+        _stopping.CancelAfter(ShutdownTimeout);
         await _writing;
     }
 
-    private byte[] Encode(AuditEvent told, DateTimeOffset at)
+    private byte[] Encode(AuditEvent auditEvent, DateTimeOffset at)
     {
         using var output = new MemoryStream();
         using (var json = new Utf8JsonWriter(output, Options))
@@ -78,14 +78,14 @@ internal sealed class AuditTopic : IAsyncDisposable
             json.WriteStartObject();
             json.WriteString("time", at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture));
             json.WriteNumber("node", _cluster.SelfId.Value);
-            json.WriteString("principal", told.Principal);
-            json.WriteString("address", told.Address.ToString());
-            json.WriteString("listener", told.Listener);
-            json.WriteString("clientId", told.ClientId);
-            json.WriteString("action", told.Action);
-            json.WriteString("resource", told.Resource);
-            json.WriteString("change", told.Change);
-            json.WriteString("outcome", told.Outcome.ToString());
+            json.WriteString("principal", auditEvent.Principal);
+            json.WriteString("address", auditEvent.Address.ToString());
+            json.WriteString("listener", auditEvent.Listener);
+            json.WriteString("clientId", auditEvent.ClientId);
+            json.WriteString("action", auditEvent.Action);
+            json.WriteString("resource", auditEvent.Resource);
+            json.WriteString("change", auditEvent.Change);
+            json.WriteString("outcome", auditEvent.Outcome.ToString());
             json.WriteEndObject();
         }
 
@@ -97,31 +97,31 @@ internal sealed class AuditTopic : IAsyncDisposable
         var batch = new List<InternalRecord>(BatchMax);
         try
         {
-            while (await _waiting.Reader.WaitToReadAsync(_end.Token))
+            while (await _queue.Reader.WaitToReadAsync(_stopping.Token))
             {
-                while (batch.Count < BatchMax && _waiting.Reader.TryRead(out var next)) batch.Add(next);
-                while (!await TryWriteAsync(batch)) await Task.Delay(Pause, _time, _end.Token);
+                while (batch.Count < BatchMax && _queue.Reader.TryRead(out var next)) batch.Add(next);
+                while (!await TryWriteAsync(batch)) await Task.Delay(RetryBackoff, _time, _stopping.Token);
                 batch.Clear();
             }
         }
-        catch (OperationCanceledException) when (_end.IsCancellationRequested)
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
             // The broker is stopping. The unwritten events are still in the log.
-            for (var left = batch.Count + _waiting.Reader.Count; left > 0; left--) _dropped();
+            for (var left = batch.Count + _queue.Reader.Count; left > 0; left--) _dropped();
         }
     }
 
     private async Task<bool> TryWriteAsync(List<InternalRecord> batch)
     {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
-        attempt.CancelAfter(AttemptMax);
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        attempt.CancelAfter(AttemptTimeout);
         string? problem;
         try
         {
             problem = await FindProblemAsync(attempt.Token) ?? await _records.AppendAsync(_name, batch, attempt.Token);
         }
 #pragma warning disable CA1031 // Exception boundary: after any failure, the events wait for the next attempt.
-        catch (Exception e) when (!_end.IsCancellationRequested)
+        catch (Exception e) when (!_stopping.IsCancellationRequested)
 #pragma warning restore CA1031
         {
             problem = e.Message;
@@ -137,7 +137,7 @@ internal sealed class AuditTopic : IAsyncDisposable
     {
         if (!_cluster.Image.TryGetTopic(_name, out var topic))
         {
-            var results = await _cluster.AutoCreateAsync([_name], TopicChangeLogger.Ourselves, created: null, cancellationToken);
+            var results = await _cluster.AutoCreateAsync([_name], TopicChangeLogger.InternalRequester, created: null, cancellationToken);
             return results.TryGetValue(_name, out var result) && result.Error != Protocol.ErrorCode.None ? $"the topic does not exist and cannot be created: {result.Message ?? result.Error.ToString()}" : null;
         }
 

@@ -25,16 +25,16 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     /// </summary>
     private const int ErrorsMax = 20;
 
-    private const string Login = "Login";
+    private const string LoginAction = "Login";
 
     /// <summary>
     /// The deduplication interval for repeated authentications, such as by scrapers, and for offset commits by non-members, such as consumers with
     /// manual assignment.
     /// </summary>
-    private static readonly TimeSpan LoginInterval = TimeSpan.FromHours(1);
+    private static readonly TimeSpan SuccessInterval = TimeSpan.FromHours(1);
 
     /// <summary>The deduplication interval for repeated denials and authentication failures.</summary>
-    private static readonly TimeSpan RefusalInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DenialInterval = TimeSpan.FromMinutes(1);
 
     private readonly RecentEvents _recent = new(time);
     private readonly ILogger _logger = loggers.CreateLogger(Category);
@@ -44,65 +44,65 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     internal AuditTopic? Topic { get; init; }
 
     private OmittedDenials Omitted => LazyInitializer.EnsureInitialized(ref _omitted, () => new(time, (denial, count) =>
-        Tell(denial.Client, denial.Client.Id, denial.Client.Principal, denial.Api.ToString(), $"{count} more", "", denial.Error, isChange: false)));
+        Write(denial.Client, denial.Client.Id, denial.Client.Principal, denial.Api.ToString(), $"{count} more", "", denial.Error, isChange: false)));
 
     /// <summary>Writes the pending counts, before the broker stops.</summary>
     internal void Flush() => _omitted?.Flush();
 
     /// <summary>Audits a successful authentication.</summary>
-    public void LoggedIn(ClientIdentity client, string mechanism)
+    public void Authenticated(ClientIdentity client, string mechanism)
     {
-        if (IsNews(client, client.Id, client.Principal, mechanism, "", LoginInterval)) Tell(client, client.Id, client.Principal, Login, "", mechanism, ErrorCode.None, isChange: false);
+        if (ShouldLog(client, client.Id, client.Principal, mechanism, "", SuccessInterval)) Write(client, client.Id, client.Principal, LoginAction, "", mechanism, ErrorCode.None, isChange: false);
     }
 
     /// <summary>Audits a failed authentication.</summary>
     /// <param name="client">The client.</param>
     /// <param name="user">The attempted user name. Null unless that user exists, because people sometimes enter a password as the user name.</param>
     /// <param name="reason">The reason, which must contain no client-supplied data.</param>
-    public void LoginFailed(ClientIdentity client, string? user, string reason)
+    public void AuthenticationFailed(ClientIdentity client, string? user, string reason)
     {
         // Deduplicate without the client id, which an unauthenticated client can vary freely.
         var principal = user is null ? ClientIdentity.Anonymous : ClientIdentity.UserPrefix + user;
-        if (IsNews(client, "", principal, reason, "", RefusalInterval)) Tell(client, client.Id, principal, Login, "", reason, ErrorCode.SaslAuthenticationFailed, isChange: false);
+        if (ShouldLog(client, "", principal, reason, "", DenialInterval)) Write(client, client.Id, principal, LoginAction, "", reason, ErrorCode.SaslAuthenticationFailed, isChange: false);
     }
 
     /// <summary>A TLS handshake failed because the client's certificate was missing or not accepted.</summary>
-    public void CertificateRejected(ClientIdentity client) => LoginFailed(client, user: null, "its certificate is missing or not accepted");
+    public void CertificateRejected(ClientIdentity client) => AuthenticationFailed(client, user: null, "its certificate is missing or not accepted");
 
     /// <summary>Audits an authorization denial.</summary>
-    internal void Refused(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
+    internal void Denied(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name)
     {
         var client = context.Client;
         var told = client.DenialLog ??= new DenialLogLimiter(time);
-        if (!told.IsNews(context.Api, operation, resource, name, out var isOverLimit))
+        if (!told.ShouldLog(context.Api, operation, resource, name, out var isOverLimit))
         {
             if (isOverLimit) Omitted.Add(new(client, context.Api, ErrorOf(resource)));
             return;
         }
 
         var (lacking, what) = ($"lacks {operation}", $"{resource.ToString().ToLowerInvariant()} {name}".TrimEnd());
-        if (IsNews(client, context.ClientId, client.Principal, lacking, what, RefusalInterval))
-            Tell(client, context.ClientId, client.Principal, context.Api.ToString(), what, lacking, ErrorOf(resource), isChange: false);
+        if (ShouldLog(client, context.ClientId, client.Principal, lacking, what, DenialInterval))
+            Write(client, context.ClientId, client.Principal, context.Api.ToString(), what, lacking, ErrorOf(resource), isChange: false);
     }
 
     /// <summary>Audits the auto-creation of a topic.</summary>
     internal void Created(RequestContext context, string topic) =>
-        Tell(context, $"topic {topic}", "created", ErrorCode.None);
+        Write(context, $"topic {topic}", "created", ErrorCode.None);
 
     /// <summary>Audits an attempted change through the admin API. These are operator actions, so they are never deduplicated.</summary>
-    internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) => Tell(context, resource, change, outcome);
+    internal void Changed(RequestContext context, string resource, string change, ErrorCode outcome) => Write(context, resource, change, outcome);
 
     /// <summary>If the request changes the cluster, audits it when it completes.</summary>
-    internal void Watch(RequestContext context, IWireMessage request)
+    internal void AuditOnResponse(RequestContext context, IWireMessage request)
     {
-        if (AuditedChanges.Has(request)) context.Answered = response => Answered(context, request, response);
+        if (AuditedChanges.IsAudited(request)) context.Completed = response => OnResponse(context, request, response);
     }
 
-    private void Answered(RequestContext context, IWireMessage request, IWireMessage? response)
+    private void OnResponse(RequestContext context, IWireMessage request, IWireMessage? response)
     {
         try
         {
-            TellAll(context, request, response);
+            WriteChanges(context, request, response);
         }
 #pragma warning disable CA1031 // An audit failure must not affect the client's response.
         catch (Exception e)
@@ -112,32 +112,32 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
         }
     }
 
-    private void TellAll(RequestContext context, IWireMessage request, IWireMessage? response)
+    private void WriteChanges(RequestContext context, IWireMessage request, IWireMessage? response)
     {
         var (rows, errors) = (0, 0);
         foreach (var (resource, change, error) in response is null ? [] : AuditedChanges.Of(request, response))
         {
             rows++;
-            if (IsRefusal(error) || (!MayBeMade(error) && ++errors > ErrorsMax)) continue;
-            if (request is OffsetCommitRequest && !IsNews(context.Client, context.ClientId, context.Client.Principal, $"{error} {change}", resource, LoginInterval)) continue;
-            Tell(context, resource, change, error);
+            if (IsDenial(error) || (!MayHaveApplied(error) && ++errors > ErrorsMax)) continue;
+            if (request is OffsetCommitRequest && !ShouldLog(context.Client, context.ClientId, context.Client.Principal, $"{error} {change}", resource, SuccessInterval)) continue;
+            Write(context, resource, change, error);
         }
 
-        if (errors > ErrorsMax) Tell(context, $"{errors - ErrorsMax} more", "", context.FirstError);
-        if (rows == 0 && context.FirstError != ErrorCode.None && !IsRefusal(context.FirstError)) Tell(context, "", "", context.FirstError);
+        if (errors > ErrorsMax) Write(context, $"{errors - ErrorsMax} more", "", context.FirstError);
+        if (rows == 0 && context.FirstError != ErrorCode.None && !IsDenial(context.FirstError)) Write(context, "", "", context.FirstError);
     }
 
-    private bool IsNews(ClientIdentity client, string? clientId, string principal, string what, string resource, TimeSpan interval) =>
-        _recent.IsNews(new(principal, client.Address.Address, client.Listener, LoggedId.Of(clientId ?? ""), Shortened(what), Shortened(resource)), interval);
+    private bool ShouldLog(ClientIdentity client, string? clientId, string principal, string what, string resource, TimeSpan interval) =>
+        _recent.ShouldLog(new(principal, client.Address.Address, client.Listener, LoggedId.Of(clientId ?? ""), Truncate(what), Truncate(resource)), interval);
 
-    private void Tell(RequestContext context, string resource, string change, ErrorCode outcome) =>
-        Tell(context.Client, context.ClientId, context.Client.Principal, context.Api.ToString(), resource, change, outcome);
+    private void Write(RequestContext context, string resource, string change, ErrorCode outcome) =>
+        Write(context.Client, context.ClientId, context.Client.Principal, context.Api.ToString(), resource, change, outcome);
 
-    private void Tell(
+    private void Write(
         ClientIdentity client, string? clientId, string principal, string action, string resource, string change, ErrorCode outcome, bool isChange = true)
     {
         var told = new AuditEvent(
-            principal, client.Address, client.Listener, LoggedId.Of(clientId ?? ""), action, Shortened(resource), Shortened(change), outcome);
+            principal, client.Address, client.Listener, LoggedId.Of(clientId ?? ""), action, Truncate(resource), Truncate(change), outcome);
         Log.Audited(
             _logger, outcome == ErrorCode.None ? LogLevel.Information : LogLevel.Warning,
             told.Principal, told.Address, told.Listener, told.ClientId, told.Action, told.Resource, told.Change, told.Outcome);
@@ -145,13 +145,13 @@ internal sealed class AuditTrail(ILoggerFactory loggers, TimeProvider time) : IA
     }
 
     /// <summary>True if the change may have taken effect. A timed-out change can still complete, and the client controls the timeout.</summary>
-    private static bool MayBeMade(ErrorCode error) => error is ErrorCode.None or ErrorCode.RequestTimedOut;
+    private static bool MayHaveApplied(ErrorCode error) => error is ErrorCode.None or ErrorCode.RequestTimedOut;
 
     /// <summary>True for authorization errors, which the authorizer has already audited.</summary>
-    private static bool IsRefusal(ErrorCode error) => error is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
+    private static bool IsDenial(ErrorCode error) => error is ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed
         or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed;
 
-    private static string Shortened(string text) => text.Length <= AuditedChanges.TextCharsMax ? text : text[..AuditedChanges.TextCharsMax] + "...";
+    private static string Truncate(string text) => text.Length <= AuditedChanges.TextCharsMax ? text : text[..AuditedChanges.TextCharsMax] + "...";
 
     private static ErrorCode ErrorOf(AclResource resource) => resource switch
     {

@@ -15,7 +15,7 @@ internal static class AuditedChanges
     internal const int TextCharsMax = 500;
 
     /// <summary>True if the request must be audited.</summary>
-    internal static bool Has(IWireMessage request) => request switch
+    internal static bool IsAudited(IWireMessage request) => request switch
     {
         CreateTopicsRequest r => !r.ValidateOnly,
         CreatePartitionsRequest r => !r.ValidateOnly,
@@ -35,24 +35,24 @@ internal static class AuditedChanges
     {
         (CreateTopicsRequest r, CreateTopicsResponse a) => Created(r, a),
         (_, DeleteTopicsResponse a) => a.Responses.Select(static t => new Row(Topic(t.Name ?? t.TopicId.ToString()), "", t.ErrorCode)),
-        (CreatePartitionsRequest r, CreatePartitionsResponse a) => Grown(r, a),
-        (DeleteRecordsRequest r, DeleteRecordsResponse a) => Trimmed(r, a),
+        (CreatePartitionsRequest r, CreatePartitionsResponse a) => PartitionsCreated(r, a),
+        (DeleteRecordsRequest r, DeleteRecordsResponse a) => RecordsDeleted(r, a),
         (AlterConfigsRequest r, AlterConfigsResponse a) => Configured(
             r.Resources.ToLookup(static x => (x.ResourceType, x.ResourceName), static x => x.Configs.Select(static c => c.Name)),
             a.Responses.Select(static x => (x.ResourceType, x.ResourceName, x.ErrorCode))),
         (IncrementalAlterConfigsRequest r, IncrementalAlterConfigsResponse a) => Configured(
             r.Resources.ToLookup(static x => (x.ResourceType, x.ResourceName), static x => x.Configs.Select(static c => $"{OperationOf(c.ConfigOperation)} {c.Name}")),
             a.Responses.Select(static x => (x.ResourceType, x.ResourceName, x.ErrorCode))),
-        (AlterPartitionReassignmentsRequest r, AlterPartitionReassignmentsResponse a) when a.ErrorCode == ErrorCode.None => Moved(r, a),
+        (AlterPartitionReassignmentsRequest r, AlterPartitionReassignmentsResponse a) when a.ErrorCode == ErrorCode.None => Reassigned(r, a),
         (_, AlterPartitionReassignmentsResponse a) => [new Row("", "", a.ErrorCode)],
         (ElectLeadersRequest r, ElectLeadersResponse a) when a.ErrorCode == ErrorCode.None => a.ReplicaElectionResults.SelectMany(t => t.PartitionResult.Select(p => new Row(
             Partition(t.Topic, p.PartitionId), r.ElectionType == 0 ? "preferred" : "unclean", p.ErrorCode))),
         (_, ElectLeadersResponse a) => [new Row("", "", a.ErrorCode)],
-        (AlterUserScramCredentialsRequest r, AlterUserScramCredentialsResponse a) => Given(r, a),
+        (AlterUserScramCredentialsRequest r, AlterUserScramCredentialsResponse a) => CredentialsAltered(r, a),
         (CreateAclsRequest r, CreateAclsResponse a) => r.Creations.Zip(a.Results, static (c, result) => new Row(
-            $"{(AclResource)c.ResourceType} {c.ResourceName}", Rule(c.Principal, c.Host, c.Operation, c.PermissionType, c.ResourcePatternType), result.ErrorCode)),
+            $"{(AclResource)c.ResourceType} {c.ResourceName}", DescribeAcl(c.Principal, c.Host, c.Operation, c.PermissionType, c.ResourcePatternType), result.ErrorCode)),
         (_, DeleteAclsResponse a) => a.FilterResults.SelectMany(static f => f.ErrorCode != ErrorCode.None ? [new Row("", "", f.ErrorCode)] : f.MatchingAcls.Select(static c => new Row(
-            $"{(AclResource)c.ResourceType} {c.ResourceName}", Rule(c.Principal, c.Host, c.Operation, c.PermissionType, c.PatternType), c.ErrorCode))),
+            $"{(AclResource)c.ResourceType} {c.ResourceName}", DescribeAcl(c.Principal, c.Host, c.Operation, c.PermissionType, c.PatternType), c.ErrorCode))),
         (AlterClientQuotasRequest r, AlterClientQuotasResponse a) => Quotas(r, a),
         (UpdateFeaturesRequest r, UpdateFeaturesResponse a) => r.FeatureUpdates.Select(f => new Row($"feature {f.Feature}", $"to level {f.MaxVersionLevel}",
             a.ErrorCode != ErrorCode.None ? a.ErrorCode : a.Results.Find(x => x.Feature == f.Feature)?.ErrorCode ?? ErrorCode.None)),
@@ -72,8 +72,8 @@ internal static class AuditedChanges
 
     private static IEnumerable<Row> Created(CreateTopicsRequest request, CreateTopicsResponse response)
     {
-        var asked = request.Topics.ToLookup(static topic => topic.Name);
-        return response.Topics.Select(topic => new Row(Topic(topic.Name), SizeOf(asked[topic.Name].FirstOrDefault()), topic.ErrorCode));
+        var requested = request.Topics.ToLookup(static topic => topic.Name);
+        return response.Topics.Select(topic => new Row(Topic(topic.Name), SizeOf(requested[topic.Name].FirstOrDefault()), topic.ErrorCode));
     }
 
     /// <summary>The response has one entry per entity, and may order both the entities and their parts differently.</summary>
@@ -90,35 +90,35 @@ internal static class AuditedChanges
             string.Concat(parts.Select(static p => $"{p.Type.Length}:{p.Type}{p.Name?.Length}:{p.Name}").Order(StringComparer.Ordinal));
     }
 
-    private static IEnumerable<Row> Grown(CreatePartitionsRequest request, CreatePartitionsResponse response)
+    private static IEnumerable<Row> PartitionsCreated(CreatePartitionsRequest request, CreatePartitionsResponse response)
     {
-        var asked = request.Topics.ToLookup(static topic => topic.Name, static topic => topic.Count);
-        return response.Results.Select(topic => new Row(Topic(topic.Name), $"to {asked[topic.Name].FirstOrDefault()} partitions", topic.ErrorCode));
+        var requested = request.Topics.ToLookup(static topic => topic.Name, static topic => topic.Count);
+        return response.Results.Select(topic => new Row(Topic(topic.Name), $"to {requested[topic.Name].FirstOrDefault()} partitions", topic.ErrorCode));
     }
 
-    private static IEnumerable<Row> Trimmed(DeleteRecordsRequest request, DeleteRecordsResponse response)
+    private static IEnumerable<Row> RecordsDeleted(DeleteRecordsRequest request, DeleteRecordsResponse response)
     {
-        var asked = request.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Key: (t.Name, p.PartitionIndex), p.Offset)).ToLookup(static row => row.Key, static row => row.Offset);
+        var requested = request.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Key: (t.Name, p.PartitionIndex), p.Offset)).ToLookup(static row => row.Key, static row => row.Offset);
         return response.Topics.SelectMany(static t => t.Partitions, (t, p) =>
-            new Row(Partition(t.Name, p.PartitionIndex), $"before offset {asked[(t.Name, p.PartitionIndex)].FirstOrDefault()}", p.ErrorCode));
+            new Row(Partition(t.Name, p.PartitionIndex), $"before offset {requested[(t.Name, p.PartitionIndex)].FirstOrDefault()}", p.ErrorCode));
     }
 
     private static IEnumerable<Row> Configured(
-        ILookup<(sbyte Type, string Name), IEnumerable<string>> asked, IEnumerable<(sbyte Type, string Name, ErrorCode Error)> results) =>
-        results.Select(row => new Row(Config(row.Type, row.Name), Joined(asked[(row.Type, row.Name)].SelectMany(static names => names)), row.Error));
+        ILookup<(sbyte Type, string Name), IEnumerable<string>> requested, IEnumerable<(sbyte Type, string Name, ErrorCode Error)> results) =>
+        results.Select(row => new Row(Config(row.Type, row.Name), Joined(requested[(row.Type, row.Name)].SelectMany(static names => names)), row.Error));
 
-    private static IEnumerable<Row> Moved(AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response)
+    private static IEnumerable<Row> Reassigned(AlterPartitionReassignmentsRequest request, AlterPartitionReassignmentsResponse response)
     {
-        var asked = request.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Key: (t.Name, p.PartitionIndex), p.Replicas)).ToLookup(static row => row.Key, static row => row.Replicas);
+        var requested = request.Topics.SelectMany(static t => t.Partitions, static (t, p) => (Key: (t.Name, p.PartitionIndex), p.Replicas)).ToLookup(static row => row.Key, static row => row.Replicas);
         return response.Responses.SelectMany(static t => t.Partitions, (t, p) =>
-            new Row(Partition(t.Name, p.PartitionIndex), MoveOf(asked[(t.Name, p.PartitionIndex)].FirstOrDefault()), p.ErrorCode));
+            new Row(Partition(t.Name, p.PartitionIndex), ReassignmentOf(requested[(t.Name, p.PartitionIndex)].FirstOrDefault()), p.ErrorCode));
     }
 
-    private static IEnumerable<Row> Given(AlterUserScramCredentialsRequest request, AlterUserScramCredentialsResponse response)
+    private static IEnumerable<Row> CredentialsAltered(AlterUserScramCredentialsRequest request, AlterUserScramCredentialsResponse response)
     {
-        var asked = request.Upsertions.Select(static c => (c.Name, Change: $"set {ScramOf(c.Mechanism)}"))
+        var requested = request.Upsertions.Select(static c => (c.Name, Change: $"set {ScramOf(c.Mechanism)}"))
             .Concat(request.Deletions.Select(static c => (c.Name, Change: $"delete {ScramOf(c.Mechanism)}"))).ToLookup(static c => c.Name, static c => c.Change);
-        return response.Results.Select(user => new Row($"user {user.User}", Joined(asked[user.User]), user.ErrorCode));
+        return response.Results.Select(user => new Row($"user {user.User}", Joined(requested[user.User]), user.ErrorCode));
     }
 
     private static string SizeOf(CreateTopicsRequest.CreatableTopic? topic)
@@ -151,11 +151,11 @@ internal static class AuditedChanges
         _ => "?",
     };
 
-    private static string MoveOf(List<int>? replicas) => replicas is null ? "cancelled" : $"to {string.Join(',', replicas)}";
+    private static string ReassignmentOf(List<int>? replicas) => replicas is null ? "cancelled" : $"to {string.Join(',', replicas)}";
 
     private static string ScramOf(sbyte mechanism) => mechanism == 2 ? "SCRAM-SHA-512" : "SCRAM-SHA-256";
 
-    private static string Rule(string principal, string host, sbyte operation, sbyte permission, sbyte pattern) =>
+    private static string DescribeAcl(string principal, string host, sbyte operation, sbyte permission, sbyte pattern) =>
         $"{(permission == 2 ? "deny" : "allow")} {principal} from {host} {(operation == 2 ? "All" : (AclOperation)operation)}{(pattern == 4 ? " (prefix)" : "")}";
 
     /// <summary>Joins names up to the length limit, because a request can contain megabytes of them.</summary>

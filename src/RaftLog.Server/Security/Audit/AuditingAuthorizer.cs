@@ -3,24 +3,24 @@ using RaftLog.Protocol;
 namespace RaftLog.Server.Security.Audit;
 
 /// <summary>Wraps an authorizer and audits its denials.</summary>
-internal sealed class AuditingAuthorizer(IAuthorizer rules, AuditTrail audit) : IAuthorizer
+internal sealed class AuditingAuthorizer(IAuthorizer inner, AuditTrail audit) : IAuthorizer
 {
     /// <inheritdoc/>
-    public bool HasRules => rules.HasRules;
+    public bool HasAcls => inner.HasAcls;
 
     /// <inheritdoc/>
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
     {
-        var isAllowed = rules.Allows(context, operation, resource, name, onRefusal);
-        if (!isAllowed && onRefusal == OnDenial.Fail) audit.Refused(context, operation, resource, name);
+        var isAllowed = inner.Allows(context, operation, resource, name, onDenial);
+        if (!isAllowed && onDenial == OnDenial.Fail) audit.Denied(context, operation, resource, name);
         return isAllowed;
     }
 
     /// <inheritdoc/>
-    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource)
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource)
     {
-        var isAllowed = rules.AllowsSome(context, operation, resource);
-        if (!isAllowed) audit.Refused(context, operation, resource, "");
+        var isAllowed = inner.AllowsAny(context, operation, resource);
+        if (!isAllowed) audit.Denied(context, operation, resource, "");
         return isAllowed;
     }
 }

@@ -8,16 +8,16 @@ internal sealed class RecentEvents(TimeProvider time)
     private const int KeysMax = 10_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Key, long> _told = [];
+    private readonly Dictionary<Key, long> _logged = [];
 
     /// <summary>True unless the same event was logged less than <paramref name="interval"/> ago.</summary>
-    internal bool IsNews(in Key key, TimeSpan interval)
+    internal bool ShouldLog(in Key key, TimeSpan interval)
     {
         lock (_lock)
         {
-            if (_told.TryGetValue(key, out var last) && time.GetElapsedTime(last) < interval) return false;
-            if (_told.Count >= KeysMax) _told.Clear(); // at worst, events are logged again
-            _told[key] = time.GetTimestamp();
+            if (_logged.TryGetValue(key, out var last) && time.GetElapsedTime(last) < interval) return false;
+            if (_logged.Count >= KeysMax) _logged.Clear(); // at worst, events are logged again
+            _logged[key] = time.GetTimestamp();
             return true;
         }
     }

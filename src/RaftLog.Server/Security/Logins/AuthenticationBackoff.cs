@@ -24,7 +24,7 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
     private static readonly TimeSpan FirstDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time without failures after which an address is forgotten.</summary>
-    private static readonly TimeSpan Memory = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan FailureExpiry = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, (int Count, long LastTimestamp)> _failures = [];
@@ -34,35 +34,35 @@ internal sealed class AuthenticationBackoff(TimeProvider time)
     {
         lock (_lock)
         {
-            if (!_failures.TryGetValue(NetworkOf(address), out var known) || IsOver(known) || known.Count < FreeFailures) return TimeSpan.Zero;
+            if (!_failures.TryGetValue(NetworkOf(address), out var known) || IsExpired(known) || known.Count < FreeFailures) return TimeSpan.Zero;
             return ExponentialBackoff.Delay(FirstDelay, DelayMax, known.Count - FreeFailures + 1);
         }
     }
 
     /// <summary>Records a failed authentication from an address.</summary>
-    internal void Note(IPAddress address)
+    internal void RecordFailure(IPAddress address)
     {
         var network = NetworkOf(address);
         lock (_lock)
         {
-            var count = _failures.TryGetValue(network, out var known) && !IsOver(known) ? known.Count : 0;
-            if (count == 0 && _failures.Count >= AddressesMax) Forget();
+            var count = _failures.TryGetValue(network, out var known) && !IsExpired(known) ? known.Count : 0;
+            if (count == 0 && _failures.Count >= AddressesMax) RemoveExpired();
             _failures[network] = (count + 1, time.GetTimestamp());
         }
     }
 
     /// <summary>Evicts the expired addresses, or all addresses if none has expired.</summary>
-    private void Forget()
+    private void RemoveExpired()
     {
         foreach (var (network, known) in _failures)
         {
-            if (IsOver(known)) _failures.Remove(network);
+            if (IsExpired(known)) _failures.Remove(network);
         }
 
         if (_failures.Count >= AddressesMax) _failures.Clear();
     }
 
-    private bool IsOver((int Count, long LastTimestamp) known) => time.GetElapsedTime(known.LastTimestamp) > Memory;
+    private bool IsExpired((int Count, long LastTimestamp) known) => time.GetElapsedTime(known.LastTimestamp) > FailureExpiry;
 
     /// <summary>Returns the tracking key: the IPv4 address or the IPv6 /64 prefix.</summary>
     internal static IPAddress NetworkOf(IPAddress address)

@@ -32,8 +32,8 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
         var users = image.Users.Values.ToArray();
         return new Decoys(
             image.Brokers.IsEmpty ? Guid.Empty : image.Brokers.First().Value.NodeUuid,
-            MostUsual(users.Select(static user => user.Sha256)),
-            MostUsual(users.Select(static user => user.Sha512)),
+            MostCommonIterations(users.Select(static user => user.Sha256)),
+            MostCommonIterations(users.Select(static user => user.Sha512)),
             users.Count(static user => user.Sha512 is null) * 2 > users.Length ? ScramMechanism.Sha256 : ScramMechanism.Sha512)
         {
             BinarySaltBytes = users.SelectMany(static user => (ScramCredential?[])[user.Sha256, user.Sha512]).OfType<ScramCredential>()
@@ -66,6 +66,6 @@ internal sealed record Decoys(Guid SaltKey, int Sha256Iterations, int Sha512Iter
     private static bool IsText(ImmutableArray<byte> salt) => salt.All(static b => SaltDigits.Contains((char)b, StringComparison.Ordinal));
 
     /// <summary>Returns the most common iteration count, preferring the highest in a tie.</summary>
-    private static int MostUsual(IEnumerable<ScramCredential?> credentials) =>
+    private static int MostCommonIterations(IEnumerable<ScramCredential?> credentials) =>
         credentials.OfType<ScramCredential>().GroupBy(static c => c.Iterations).MaxBy(static same => (same.Count(), same.Key))?.Key ?? ScramCredential.IterationsMin;
 }

@@ -12,10 +12,10 @@ internal sealed class DiscoveredKeys(string issuer) : IKeySource
     public string Name => _configuration.Name;
 
     /// <inheritdoc/>
-    public TimeSpan Interval => _configuration.Interval;
+    public TimeSpan RefreshInterval => _configuration.RefreshInterval;
 
     /// <inheritdoc/>
-    public TimeSpan Pause => _configuration.Pause;
+    public TimeSpan RefreshIntervalMin => _configuration.RefreshIntervalMin;
 
     /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken)

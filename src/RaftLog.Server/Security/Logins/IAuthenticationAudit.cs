@@ -6,10 +6,10 @@ namespace RaftLog.Server.Security.Logins;
 internal interface IAuthenticationAudit
 {
     /// <summary>Records a successful authentication.</summary>
-    void LoggedIn(ClientIdentity client, string mechanism);
+    void Authenticated(ClientIdentity client, string mechanism);
 
     /// <summary>Records a failed authentication. <paramref name="user"/> is null if the user is unknown.</summary>
-    void LoginFailed(ClientIdentity client, string? user, string reason);
+    void AuthenticationFailed(ClientIdentity client, string? user, string reason);
 
     /// <summary>Records a TLS handshake that failed because of the client certificate.</summary>
     void CertificateRejected(ClientIdentity client);

@@ -7,10 +7,10 @@ internal interface IKeySource
     string Name { get; }
 
     /// <summary>The interval between periodic refreshes.</summary>
-    TimeSpan Interval { get; }
+    TimeSpan RefreshInterval { get; }
 
     /// <summary>The minimum time between refreshes, even if tokens with unknown keys arrive.</summary>
-    TimeSpan Pause { get; }
+    TimeSpan RefreshIntervalMin { get; }
 
     /// <summary>Reads the JWK set.</summary>
     /// <exception cref="Exception">The read failed. Any exception type is possible.</exception>
@@ -26,10 +26,10 @@ internal sealed class KeyFile(string path) : IKeySource
     public string Name => path;
 
     /// <inheritdoc/>
-    public TimeSpan Interval => TimeSpan.FromSeconds(5);
+    public TimeSpan RefreshInterval => TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
-    public TimeSpan Pause => TimeSpan.FromSeconds(1);
+    public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     public async Task<string> ReadAsync(CancellationToken cancellationToken) => (await File.ReadAllTextAsync(path, cancellationToken)).Trim();
@@ -47,10 +47,10 @@ internal sealed class KeyUrl(Uri url) : IKeySource
     public string Name => url.GetLeftPart(UriPartial.Path); // a query may hold a secret
 
     /// <inheritdoc/>
-    public TimeSpan Interval => TimeSpan.FromMinutes(5);
+    public TimeSpan RefreshInterval => TimeSpan.FromMinutes(5);
 
     /// <inheritdoc/>
-    public TimeSpan Pause => TimeSpan.FromSeconds(15);
+    public TimeSpan RefreshIntervalMin => TimeSpan.FromSeconds(15);
 
     /// <summary>True for an HTTPS or loopback URL, whose response cannot be tampered with in transit, that has no embedded credentials.</summary>
     internal static bool IsSafe(string url) =>
@@ -67,9 +67,9 @@ internal sealed class KeyUrl(Uri url) : IKeySource
             MaxResponseContentBufferSize = BytesMax,
         };
         client.DefaultRequestHeaders.UserAgent.ParseAdd("RaftLog"); // some firewalls reject requests without one
-        using var answer = await client.GetAsync(url, cancellationToken);
-        return answer.IsSuccessStatusCode
-            ? await answer.Content.ReadAsStringAsync(cancellationToken)
-            : throw new HttpRequestException($"the server returned HTTP {(int)answer.StatusCode}");
+        using var response = await client.GetAsync(url, cancellationToken);
+        return response.IsSuccessStatusCode
+            ? await response.Content.ReadAsStringAsync(cancellationToken)
+            : throw new HttpRequestException($"the server returned HTTP {(int)response.StatusCode}");
     }
 }

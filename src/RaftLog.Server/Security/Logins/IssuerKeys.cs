@@ -13,7 +13,7 @@ internal sealed class IssuerKeys : IDisposable
     private readonly IKeySource _source;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _stopping = new();
     private readonly Lock _lock = new();
     private IReadOnlyList<SecurityKey> _keys = [];
     private string? _text;
@@ -28,23 +28,23 @@ internal sealed class IssuerKeys : IDisposable
     internal IssuerKeys(IKeySource source, TimeProvider time, ILogger logger) => (_source, _time, _logger) = (source, time, logger);
 
     /// <summary>The most recently loaded keys; empty until the first load.</summary>
-    internal IReadOnlyList<SecurityKey> Known => Volatile.Read(ref _keys);
+    internal IReadOnlyList<SecurityKey> Current => Volatile.Read(ref _keys);
 
     /// <summary>Starts periodic refreshes, and an immediate refresh if there are no keys. Does not wait for it.</summary>
-    internal void Follow()
+    internal void StartRefreshing()
     {
-        _timer ??= _time.CreateTimer(static self => _ = ((IssuerKeys)self!).RenewAsync(), this, _source.Interval, _source.Interval); // the state is this
-        if (Known.Count == 0) _ = RenewAsync();
+        _timer ??= _time.CreateTimer(static self => _ = ((IssuerKeys)self!).RefreshAsync(), this, _source.RefreshInterval, _source.RefreshInterval); // the state is this
+        if (Current.Count == 0) _ = RefreshAsync();
     }
 
     /// <summary>Refreshes the keys. Rate-limited, so that clients cannot make the broker flood the issuer.</summary>
     /// <returns>A task that completes when the refresh has succeeded or failed.</returns>
-    internal Task RenewAsync()
+    internal Task RefreshAsync()
     {
         lock (_lock)
         {
-            var isTooSoon = _readTimestamp is { } last && _time.GetElapsedTime(last) < _source.Pause;
-            if (!_reading.IsCompleted || isTooSoon || _end.IsCancellationRequested) return _reading;
+            var isTooSoon = _readTimestamp is { } last && _time.GetElapsedTime(last) < _source.RefreshIntervalMin;
+            if (!_reading.IsCompleted || isTooSoon || _stopping.IsCancellationRequested) return _reading;
             _readTimestamp = _time.GetTimestamp();
             return _reading = Task.Run(ReadAsync);
         }
@@ -54,22 +54,22 @@ internal sealed class IssuerKeys : IDisposable
     public void Dispose()
     {
         _timer?.Dispose();
-        _end.Cancel();
+        _stopping.Cancel();
     }
 
     private async Task ReadAsync()
     {
         try
         {
-            var text = await _source.ReadAsync(_end.Token);
-            if (text != _text) Take(text, mayBeEmpty: true);
+            var text = await _source.ReadAsync(_stopping.Token);
+            if (text != _text) Load(text, mayBeEmpty: true);
             _problem = null;
         }
         catch (Exception e)
         {
             // On any failure, keep the known keys and retry at the next refresh.
-            if (_end.IsCancellationRequested || _problem == e.Message) return;
-            if (Known.Count == 0) Log.KeysMissing(_logger, _source.Name, e.Message);
+            if (_stopping.IsCancellationRequested || _problem == e.Message) return;
+            if (Current.Count == 0) Log.KeysMissing(_logger, _source.Name, e.Message);
             else if (_problem is null) Log.KeysNotRenewed(_logger, _source.Name, e.Message);
             _problem = e.Message;
         }
@@ -79,13 +79,13 @@ internal sealed class IssuerKeys : IDisposable
     /// <param name="text">The set.</param>
     /// <param name="mayBeEmpty">True to accept a set without usable keys, which revokes all keys.</param>
     /// <exception cref="ArgumentException">The text is not a JWK set, or has no public signing key.</exception>
-    internal void Take(string text, bool mayBeEmpty = false)
+    internal void Load(string text, bool mayBeEmpty = false)
     {
         var keys = Parse(text);
         if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("the JWK set has no public signing keys");
         Volatile.Write(ref _keys, keys);
         _text = text;
-        Log.KeysRead(_logger, Known.Count, _source.Name);
+        Log.KeysRead(_logger, Current.Count, _source.Name);
     }
 
     private static SecurityKey[] Parse(string text)

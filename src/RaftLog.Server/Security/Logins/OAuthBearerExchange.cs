@@ -11,7 +11,7 @@ namespace RaftLog.Server.Security.Logins;
 /// client   ^A
 /// </code>
 /// </summary>
-internal sealed class OAuthBearerExchange(OAuthTokenValidator rules) : ISaslExchange
+internal sealed class OAuthBearerExchange(OAuthTokenValidator validator) : ISaslExchange
 {
     private const char Separator = '\u0001';
     private const string Scheme = "auth=Bearer ";
@@ -33,9 +33,9 @@ internal sealed class OAuthBearerExchange(OAuthTokenValidator rules) : ISaslExch
         var bearer = parts.Skip(1).FirstOrDefault(static part => part.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase));
         if (bearer is null || !parts[0].StartsWith("n,", StringComparison.Ordinal)) return SaslStep.Fail("malformed OAUTHBEARER message");
 
-        var verdict = await rules.JudgeAsync(bearer[Scheme.Length..]);
-        if (verdict.User is { } user && (parts[0] == "n,," || parts[0] == $"n,a={Escaped(user)},")) return new SaslStep([], user) { Lifetime = verdict.Lifetime };
-        _problem = verdict.User is null ? verdict.Problem : "the authorization id differs from the user name";
+        var result = await validator.AuthenticateAsync(bearer[Scheme.Length..]);
+        if (result.User is { } user && (parts[0] == "n,," || parts[0] == $"n,a={Escaped(user)},")) return new SaslStep([], user) { Lifetime = result.Lifetime };
+        _problem = result.User is null ? result.Problem : "the authorization id differs from the user name";
         return new SaslStep(Encoding.UTF8.GetBytes(InvalidToken), Failure: new SaslFailure(_problem));
     }
 

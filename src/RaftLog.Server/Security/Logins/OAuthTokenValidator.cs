@@ -54,8 +54,8 @@ internal sealed class OAuthTokenValidator : IDisposable
     internal static OAuthTokenValidator Of(ListenerOAuthOptions options, IKeySource source, string? first, TimeProvider time, ILogger logger)
     {
         var keys = new IssuerKeys(source, time, logger);
-        if (first is not null) keys.Take(first);
-        keys.Follow();
+        if (first is not null) keys.Load(first);
+        keys.StartRefreshing();
         return new OAuthTokenValidator(options, keys);
     }
 
@@ -63,29 +63,29 @@ internal sealed class OAuthTokenValidator : IDisposable
     public void Dispose() => _keys.Dispose();
 
     /// <summary>Validates a token. Returns its user and remaining lifetime, or the reason for rejecting it.</summary>
-    internal async Task<(string? User, TimeSpan Lifetime, string Problem)> JudgeAsync(string token)
+    internal async Task<(string? User, TimeSpan Lifetime, string Problem)> AuthenticateAsync(string token)
     {
-        var known = _keys.Known;
+        var known = _keys.Current;
         var result = await ValidateAsync(token, known);
         if (result.Exception is SecurityTokenInvalidSignatureException || known.Count == 0)
         {
-            await _keys.RenewAsync();
-            if (!ReferenceEquals(known, _keys.Known)) result = await ValidateAsync(token, _keys.Known);
+            await _keys.RefreshAsync();
+            if (!ReferenceEquals(known, _keys.Current)) result = await ValidateAsync(token, _keys.Current);
         }
 
-        if (_keys.Known.Count == 0) return Refuse("the issuer's signing keys (JWKS) are not loaded yet");
-        if (!result.IsValid) return Refuse(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
+        if (_keys.Current.Count == 0) return Reject("the issuer's signing keys (JWKS) are not loaded yet");
+        if (!result.IsValid) return Reject(HasUnknownAlgorithm(token) ? AlgorithmProblem : ProblemOf(result.Exception));
         var read = (JsonWebToken)result.SecurityToken;
 
         // No extension is supported, so every critical one is unknown (RFC 7515 §4.1.11).
-        if (read.TryGetHeaderValue<object>("crit", out _)) return Refuse("its token has a critical header, which is not supported");
+        if (read.TryGetHeaderValue<object>("crit", out _)) return Reject("its token has a critical header, which is not supported");
         var names = read.Claims.Where(claim => claim.Type == _options.NameClaim).ToList();
-        if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }]) return Refuse($"its token has no name in the claim {_options.NameClaim}");
+        if (names is not [{ ValueType: ClaimValueTypes.String, Value: { Length: > 0 } name }]) return Reject($"its token has no name in the claim {_options.NameClaim}");
         var left = read.ValidTo - DateTime.UtcNow;
         return (name, left > ShortestLifetime ? left : ShortestLifetime, "");
     }
 
-    private static (string? User, TimeSpan Lifetime, string Problem) Refuse(string problem) => (null, TimeSpan.Zero, problem);
+    private static (string? User, TimeSpan Lifetime, string Problem) Reject(string problem) => (null, TimeSpan.Zero, problem);
 
     private static bool HasUnknownAlgorithm(string token)
     {

@@ -7,30 +7,30 @@ namespace RaftLog.Server.Security.Logins;
 /// a few slots in the shared queue, so a flood from one address delays other clients by only a few checks. Re-authentications have a separate queue.
 /// Thread-safe.
 /// </summary>
-/// <param name="atOnce">The number of concurrent checks for new clients, and also each address's number of slots in the shared queue.</param>
+/// <param name="concurrency">The number of concurrent checks for new clients, and also each address's number of slots in the shared queue.</param>
 #pragma warning disable CA1001 // SemaphoreSlim needs no disposal unless its wait handle is used.
-internal sealed class PasswordChecks(int atOnce)
+internal sealed class PasswordChecks(int concurrency)
 #pragma warning restore CA1001
 {
-    private readonly SemaphoreSlim _common = new(atOnce);
-    private readonly SemaphoreSlim _repeated = new(Math.Max(1, atOnce / 2));
+    private readonly SemaphoreSlim _common = new(concurrency);
+    private readonly SemaphoreSlim _reauthentications = new(Math.Max(1, concurrency / 2));
     private readonly Lock _lock = new();
     private readonly Dictionary<IPAddress, (SemaphoreSlim Line, int Clients)> _addresses = [];
 
     /// <summary>Queues a password check and runs it on the thread pool.</summary>
     /// <param name="address">The client's address.</param>
-    /// <param name="isRepeated">True for a re-authentication.</param>
+    /// <param name="isReauthentication">True for a re-authentication.</param>
     /// <param name="check">The check.</param>
-    /// <param name="clientGone">Cancels the wait when the client disconnects.</param>
+    /// <param name="cancellationToken">Cancels the wait when the client disconnects.</param>
     /// <exception cref="OperationCanceledException">The client disconnected before the check started.</exception>
-    internal async Task<T> CheckAsync<T>(IPAddress address, bool isRepeated, Func<T> check, CancellationToken clientGone)
+    internal async Task<T> CheckAsync<T>(IPAddress address, bool isReauthentication, Func<T> check, CancellationToken cancellationToken)
     {
-        if (isRepeated) return await InTurnAsync(_repeated, () => Task.Run(check, clientGone), clientGone);
+        if (isReauthentication) return await RunLimitedAsync(_reauthentications, () => Task.Run(check, cancellationToken), cancellationToken);
         var network = AuthenticationBackoff.NetworkOf(address);
-        var line = Enter(network);
+        var semaphore = Enter(network);
         try
         {
-            return await InTurnAsync(line, () => InTurnAsync(_common, () => Task.Run(check, clientGone), clientGone), clientGone);
+            return await RunLimitedAsync(semaphore, () => RunLimitedAsync(_common, () => Task.Run(check, cancellationToken), cancellationToken), cancellationToken);
         }
         finally
         {
@@ -38,16 +38,16 @@ internal sealed class PasswordChecks(int atOnce)
         }
     }
 
-    private static async Task<T> InTurnAsync<T>(SemaphoreSlim line, Func<Task<T>> work, CancellationToken clientGone)
+    private static async Task<T> RunLimitedAsync<T>(SemaphoreSlim semaphore, Func<Task<T>> work, CancellationToken cancellationToken)
     {
-        await line.WaitAsync(clientGone);
+        await semaphore.WaitAsync(cancellationToken);
         try
         {
             return await work();
         }
         finally
         {
-            line.Release();
+            semaphore.Release();
         }
     }
 
@@ -55,9 +55,9 @@ internal sealed class PasswordChecks(int atOnce)
     {
         lock (_lock)
         {
-            var (line, clients) = _addresses.TryGetValue(network, out var known) ? known : (new SemaphoreSlim(atOnce), 0);
-            _addresses[network] = (line, clients + 1);
-            return line;
+            var (semaphore, clients) = _addresses.TryGetValue(network, out var known) ? known : (new SemaphoreSlim(concurrency), 0);
+            _addresses[network] = (semaphore, clients + 1);
+            return semaphore;
         }
     }
 
@@ -65,9 +65,9 @@ internal sealed class PasswordChecks(int atOnce)
     {
         lock (_lock)
         {
-            var (line, clients) = _addresses[network];
+            var (semaphore, clients) = _addresses[network];
             if (clients == 1) _addresses.Remove(network);
-            else _addresses[network] = (line, clients - 1);
+            else _addresses[network] = (semaphore, clients - 1);
         }
     }
 }

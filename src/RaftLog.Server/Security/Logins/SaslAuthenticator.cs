@@ -12,10 +12,10 @@ namespace RaftLog.Server.Security.Logins;
 /// response.
 /// </summary>
 /// <param name="services">The shared authentication services.</param>
-/// <param name="rules">The listener's SASL settings.</param>
+/// <param name="settings">The listener's SASL settings.</param>
 /// <param name="client">The client, whose principal is set on success.</param>
-/// <param name="clientGone">Cancelled when the connection closes.</param>
-internal sealed class SaslAuthenticator(AuthenticationServices services, SaslListenerSettings rules, ClientIdentity client, CancellationToken clientGone)
+/// <param name="cancellationToken">Cancelled when the connection closes.</param>
+internal sealed class SaslAuthenticator(AuthenticationServices services, SaslListenerSettings settings, ClientIdentity client, CancellationToken cancellationToken)
 {
     private readonly long _startedTimestamp = services.Time.GetTimestamp();
     private State _state;
@@ -24,9 +24,9 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     private bool _hasWaited;
     private bool _hasFailed;
     private string? _user;
-    private long _loggedInTimestamp;
+    private long _authenticatedTimestamp;
     private TimeSpan? _lifetime;
-    private volatile bool _isLoggedIn;
+    private volatile bool _isAuthenticated;
 
     private enum State : byte
     {
@@ -41,43 +41,43 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     internal Action? Succeeded { get; init; }
 
     /// <summary>True once the client has authenticated. Thread-safe.</summary>
-    internal bool IsLoggedIn => _isLoggedIn;
+    internal bool IsAuthenticated => _isAuthenticated;
 
     /// <summary>True when the next frame is a raw token instead of a request, as after SaslHandshake v0.</summary>
     internal bool ExpectsRawToken => _state == State.RawTokens;
 
     /// <summary>True when the initial authentication was rejected with an error token, and the client has not yet acknowledged it.</summary>
-    internal bool IsRefusalUnheard => _hasFailed && _state == State.Tokens && !_isLoggedIn;
+    internal bool IsFailureUnacknowledged => _hasFailed && _state == State.Tokens && !_isAuthenticated;
 
     /// <summary>The listener's enabled mechanisms.</summary>
-    internal IReadOnlyList<string> Mechanisms => rules.Mechanisms;
+    internal IReadOnlyList<string> Mechanisms => settings.Mechanisms;
 
     /// <summary>The time that the connection has been unauthenticated; zero after authentication. Thread-safe.</summary>
-    internal TimeSpan Pending => _isLoggedIn ? TimeSpan.Zero : services.Time.GetElapsedTime(_startedTimestamp);
+    internal TimeSpan UnauthenticatedTime => _isAuthenticated ? TimeSpan.Zero : services.Time.GetElapsedTime(_startedTimestamp);
 
     /// <summary>Returns null if the API is allowed in the current state, otherwise the violation.</summary>
-    internal ProtocolViolation? Judge(ApiKey api)
+    internal ProtocolViolation? CheckRequest(ApiKey api)
     {
-        if (_state == State.Failed) return ProtocolViolation.AfterFailedLogin(api);
+        if (_state == State.Failed) return ProtocolViolation.AfterFailedAuthentication(api);
         if (api is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate) return null;
-        if (!_isLoggedIn) return _hasFailed ? ProtocolViolation.AfterFailedLogin(api) : ProtocolViolation.BeforeLogin(api, client);
-        return _lifetime is { } lifetime && services.Time.GetElapsedTime(_loggedInTimestamp) > lifetime ? ProtocolViolation.SessionOver(api) : null;
+        if (!_isAuthenticated) return _hasFailed ? ProtocolViolation.AfterFailedAuthentication(api) : ProtocolViolation.BeforeAuthentication(api, client);
+        return _lifetime is { } lifetime && services.Time.GetElapsedTime(_authenticatedTimestamp) > lifetime ? ProtocolViolation.SessionExpired(api) : null;
     }
 
     /// <summary>Handles the client's choice of mechanism.</summary>
     /// <param name="mechanism">The mechanism's name.</param>
     /// <param name="version">The SaslHandshake version, which determines how tokens are framed.</param>
     /// <returns>The error, and whether to close the connection after the response.</returns>
-    internal (ErrorCode Error, bool Ends) Choose(string mechanism, short version)
+    internal (ErrorCode Error, bool Ends) SelectMechanism(string mechanism, short version)
     {
         if (_state == State.Done && _lifetime is null) return (ErrorCode.IllegalSaslState, false);
         if (_state is State.Tokens) return Fail(ErrorCode.IllegalSaslState, new("it sent a second SaslHandshake during authentication"));
-        if (!rules.Mechanisms.Contains(mechanism)) return Fail(ErrorCode.UnsupportedSaslMechanism, new("the SASL mechanism is not enabled on the listener"));
-        _exchange = _isLoggedIn && mechanism != _mechanism
+        if (!settings.Mechanisms.Contains(mechanism)) return Fail(ErrorCode.UnsupportedSaslMechanism, new("the SASL mechanism is not enabled on the listener"));
+        _exchange = _isAuthenticated && mechanism != _mechanism
             ? new RejectedExchange(new SaslFailure(
                 "it changed the mechanism during re-authentication",
                 $"SASL mechanism '{mechanism}' requested by client is not supported for re-authentication of mechanism '{_mechanism}'"))
-            : SaslMechanisms.Begin(mechanism, services.Users, rules.Tokens, InTurnAsync);
+            : SaslMechanisms.Begin(mechanism, services.Users, settings.Tokens, QueuePasswordCheckAsync);
         (_mechanism, _hasWaited, _hasFailed) = (mechanism, false, false);
         _state = version == 0 ? State.RawTokens : State.Tokens;
         return default;
@@ -86,7 +86,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
     /// <summary>Processes a client token.</summary>
     /// <param name="token">Owned by the call.</param>
     /// <exception cref="OperationCanceledException">The client disconnected.</exception>
-    internal async Task<SaslTokenResponse> AnswerAsync(byte[] token)
+    internal async Task<SaslTokenResponse> AuthenticateAsync(byte[] token)
     {
         if (_state == State.Done) return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received after successful authentication", [], false);
         if (_exchange is not { } exchange || _state is not (State.Tokens or State.RawTokens))
@@ -95,20 +95,20 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
             return new(ErrorCode.IllegalSaslState, "SaslAuthenticate request received before SaslHandshake", [], true);
         }
 
-        if (!_hasWaited && services.Failures.DelayOf(client.Address.Address) is var delay && delay > TimeSpan.Zero) await Task.Delay(delay, services.Time, clientGone);
+        if (!_hasWaited && services.Failures.DelayOf(client.Address.Address) is var delay && delay > TimeSpan.Zero) await Task.Delay(delay, services.Time, cancellationToken);
         _hasWaited = true;
         var step = await exchange.NextAsync(token);
         var failure = step.Failure ?? (_user is not null && step.User is not null && step.User != _user ? ChangedUser(_user, step.User) : null);
         if (failure is not null)
         {
-            if (!_hasFailed) services.Failures.Note(client.Address.Address);
+            if (!_hasFailed) services.Failures.RecordFailure(client.Address.Address);
             if (step.Failure is not null && step.Token.Length > 0)
             {
-                Tell(failure);
+                ReportFailure(failure);
                 return new(ErrorCode.None, null, step.Token, false);
             }
 
-            var text = failure.Text ?? $"Authentication failed during {(_isLoggedIn ? "re-" : "")}authentication due to invalid credentials with SASL mechanism {_mechanism}";
+            var text = failure.Text ?? $"Authentication failed during {(_isAuthenticated ? "re-" : "")}authentication due to invalid credentials with SASL mechanism {_mechanism}";
             Fail(ErrorCode.SaslAuthenticationFailed, failure);
             return new(ErrorCode.SaslAuthenticationFailed, text, [], true);
         }
@@ -118,41 +118,41 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         return new(ErrorCode.None, null, step.Token, false) { SessionLifetimeMs = (long)(_lifetime?.TotalMilliseconds ?? 0) };
     }
 
-    private Task<SaslStep> InTurnAsync(Func<SaslStep> check) => services.Checks.CheckAsync(client.Address.Address, _isLoggedIn, check, clientGone);
+    private Task<SaslStep> QueuePasswordCheckAsync(Func<SaslStep> check) => services.Checks.CheckAsync(client.Address.Address, _isAuthenticated, check, cancellationToken);
 
     private static SaslFailure ChangedUser(string before, string now) => new(
         "it changed the user during re-authentication", $"Cannot change principals during re-authentication from User.{before}: User.{now}", now);
 
-    private void Finish(string user, TimeSpan? proofLifetime)
+    private void Finish(string user, TimeSpan? credentialLifetime)
     {
-        _lifetime = proofLifetime < rules.SessionLifetime || rules.SessionLifetime is null ? proofLifetime : rules.SessionLifetime;
+        _lifetime = credentialLifetime < settings.SessionLifetime || settings.SessionLifetime is null ? credentialLifetime : settings.SessionLifetime;
         _user = user;
         _exchange = null;
-        _loggedInTimestamp = services.Time.GetTimestamp();
+        _authenticatedTimestamp = services.Time.GetTimestamp();
         client.Principal = ClientIdentity.UserPrefix + user;
         _state = State.Done;
-        _isLoggedIn = true;
+        _isAuthenticated = true;
         Succeeded?.Invoke();
         Log.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
-        services.Audit?.LoggedIn(client, _mechanism);
+        services.Audit?.Authenticated(client, _mechanism);
     }
 
     private (ErrorCode Error, bool Ends) Fail(ErrorCode error, SaslFailure failure)
     {
         _state = State.Failed;
         _exchange = null;
-        Tell(failure);
+        ReportFailure(failure);
         return (error, true);
     }
 
     /// <summary>Logs a failure, once: some mechanisms take two steps to end.</summary>
-    private void Tell(SaslFailure failure)
+    private void ReportFailure(SaslFailure failure)
     {
         if (_hasFailed) return;
         _hasFailed = true;
         var user = failure.User is { } name ? $" as '{name}'" : "";
         Log.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
-        services.Audit?.LoginFailed(client, failure.User, failure.Reason);
+        services.Audit?.AuthenticationFailed(client, failure.User, failure.Reason);
     }
 
     /// <summary>A re-authentication that must fail. As in Kafka, the failure is returned for the first token.</summary>

@@ -17,7 +17,7 @@ internal sealed record SaslListenerSettings(IReadOnlyList<string> Mechanisms, Ti
     /// <param name="time">The clock for refreshing the token issuer's keys.</param>
     /// <param name="logger">Logs key changes and read failures.</param>
     /// <exception cref="BrokerStartException">The JWKS file is unusable.</exception>
-    internal static SaslListenerSettings? Of(ListenerOptions listener, int index, TimeProvider time, ILogger logger) => listener.Security.WantsLogins()
+    internal static SaslListenerSettings? Of(ListenerOptions listener, int index, TimeProvider time, ILogger logger) => listener.Security.UsesSasl()
         ? new([.. listener.Sasl.Mechanisms.Select(SaslMechanisms.NameOf)], listener.Sasl.SessionLifetime)
         {
             Tokens = listener.Sasl.Mechanisms.Contains(ListenerSaslMechanism.OAuthBearer) ? OAuthTokenValidator.Open(listener.Sasl.OAuth, $"listeners.{index}.sasl.oauth", time, logger) : null,

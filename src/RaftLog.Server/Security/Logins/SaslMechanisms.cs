@@ -25,10 +25,10 @@ internal static class SaslMechanisms
     /// <param name="mechanism">The mechanism's name.</param>
     /// <param name="users">The user credentials.</param>
     /// <param name="tokens">The OAuth token validator; null for a listener without OAUTHBEARER.</param>
-    /// <param name="inTurnAsync">Schedules CPU-intensive checks.</param>
-    internal static ISaslExchange Begin(string mechanism, UserDirectory users, OAuthTokenValidator? tokens, Func<Func<SaslStep>, Task<SaslStep>> inTurnAsync) => mechanism switch
+    /// <param name="queueCheckAsync">Schedules CPU-intensive checks.</param>
+    internal static ISaslExchange Begin(string mechanism, UserDirectory users, OAuthTokenValidator? tokens, Func<Func<SaslStep>, Task<SaslStep>> queueCheckAsync) => mechanism switch
     {
-        Plain => new PlainExchange(users, inTurnAsync),
+        Plain => new PlainExchange(users, queueCheckAsync),
         ScramSha256 => new ScramExchange(users, ScramMechanism.Sha256),
         ScramSha512 => new ScramExchange(users, ScramMechanism.Sha512),
         OAuthBearer when tokens is not null => new OAuthBearerExchange(tokens),

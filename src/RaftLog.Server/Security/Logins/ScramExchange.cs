@@ -55,7 +55,7 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
     private SaslStep Challenge(string message)
     {
         if (ScramFirstMessage.Read(message) is not { } first) return Malformed;
-        if (first.ActsAs.Length > 0 && first.ActsAs != first.User) return SaslStep.Fail("the authorization id differs from the user name");
+        if (first.AuthorizationId.Length > 0 && first.AuthorizationId != first.User) return SaslStep.Fail("the authorization id differs from the user name");
         var (credential, _) = users.Find(first.User, mechanism);
         _challenge = (first, credential);
         _nonce = first.Nonce + (ownNonce ?? Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(NonceBytes)));
@@ -81,10 +81,10 @@ internal sealed class ScramExchange(UserDirectory users, ScramMechanism mechanis
         var exchange = Encoding.UTF8.GetBytes($"{first.Bare},{_serverFirst},{unproved}");
         var signature = ScramKeys.Hmac(mechanism, credential.StoredKey.AsSpan(), exchange);
         for (var i = 0; i < proof.Length; i++) proof[i] ^= signature[i];
-        var isRight = CryptographicOperations.FixedTimeEquals(ScramKeys.Hash(mechanism, proof), credential.StoredKey.AsSpan()) & isReal;
+        var isValid = CryptographicOperations.FixedTimeEquals(ScramKeys.Hash(mechanism, proof), credential.StoredKey.AsSpan()) & isReal;
         CryptographicOperations.ZeroMemory(proof);
         var own = Convert.ToBase64String(ScramKeys.Hmac(mechanism, credential.ServerKey.AsSpan(), exchange));
-        return isRight
+        return isValid
             ? new SaslStep(Encoding.UTF8.GetBytes($"v={own}"), first.User)
             : SaslStep.Fail("wrong user or password", user: isReal ? first.User : null);
     }

@@ -36,7 +36,7 @@ internal sealed class ScraperToken
     }
 
     /// <summary>Compares a presented token with the current token, in constant time.</summary>
-    internal bool Is(string given) => CryptographicOperations.FixedTimeEquals(HashOf(given), Current());
+    internal bool Matches(string given) => CryptographicOperations.FixedTimeEquals(HashOf(given), Current());
 
     private byte[] Current()
     {

@@ -109,7 +109,7 @@ public sealed class AssignorTests
     }
 
     private static AssignorInput After(AssignorInput input, IReadOnlyList<PartitionSet> targets) =>
-        input with { Members = [.. input.Members.Select((member, i) => member with { Present = targets[i] })] };
+        input with { Members = [.. input.Members.Select((member, i) => member with { CurrentAssignment = targets[i] })] };
 
     /// <summary>Members with subscriptions, and with what earlier targets may have left them: too much, twice, or no longer theirs.</summary>
     private static Gen<AssignorInput> Cases(bool isEqual)

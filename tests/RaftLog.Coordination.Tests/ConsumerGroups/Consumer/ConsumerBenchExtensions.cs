@@ -21,7 +21,7 @@ internal static class ConsumerBenchExtensions
         GroupDecision Decide(GroupCaller caller)
         {
             var decision = bench.Machine.DecideConsumerHeartbeat(caller, request, lookup: null, bench.Now);
-            if (decision.Answers is not [(_, PatternLookup lookup)]) return decision;
+            if (decision.Responses is not [(_, PatternLookup lookup)]) return decision;
             Assert.Empty(decision.Records);
             return bench.Machine.DecideConsumerHeartbeat(caller, request, lookup with { Result = match is null ? Match(lookup) : match(lookup) }, bench.Now);
         }

@@ -69,7 +69,7 @@ public sealed class ReconciliationTests
         var decision = _bench.Machine.DecideConsumerHeartbeat(
             new GroupCaller(new Asked(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), lookup: null, _bench.Now);
 
-        Assert.True(decision.AnswersAtOnce);
+        Assert.True(decision.RespondsImmediately);
         Assert.Equal((0, records), (decision.Records.Count, _bench.Log.Count));
     }
 

@@ -12,7 +12,7 @@ public sealed class AclApisTests : IDisposable
     private const sbyte Literal = 3;
     private const sbyte Prefixed = 4;
 
-    private readonly AdminBench _bench = new() { HasRules = true };
+    private readonly AdminBench _bench = new() { HasAcls = true };
 
     public void Dispose() => _bench.Dispose();
 
@@ -57,7 +57,7 @@ public sealed class AclApisTests : IDisposable
 
         Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.None], answer.Results.Select(static row => row.ErrorCode));
         Assert.Equal(ErrorCode.InvalidRequest, _bench.Noted);
-        Assert.Single(_bench.Cluster.Image.AccessRules);
+        Assert.Single(_bench.Cluster.Image.Acls);
     }
 
     private static CreateAclsRequest.AclCreation Row(sbyte type, string name, sbyte pattern, sbyte operation) => new()

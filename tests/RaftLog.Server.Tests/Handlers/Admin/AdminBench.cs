@@ -104,7 +104,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
     internal ErrorCode Noted { get; private set; }
 
     public StateMachineReplicaStatus Status { get; set; } = new(
-        PartitionHealth.Healthy,
+        ReplicaHealth.Healthy,
         true,
         new NodeId(1),
         new Term(3),
@@ -124,7 +124,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
     /// <summary>What leaders are asked to hand over, and what becomes of it.</summary>
     internal FakeTransfers Transfers { get; } = new();
 
-    public bool HasRules { get; set; }
+    public bool HasAcls { get; set; }
 
     public IEnumerable<Partition> All => [];
 
@@ -159,16 +159,16 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
         return false;
     }
 
-    public void NoteRefusal(RaftGroupId id, in RecordBatchHeader batch)
+    public void RecordRejectedBatch(RaftGroupId id, in RecordBatchHeader batch)
     {
         // Nothing is produced here.
     }
 
     public bool TryRun(IThreadPoolWorkItem work) => false;
 
-    public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Allows(context, operation, resource, "");
 
-    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal = OnDenial.Fail)
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial = OnDenial.Fail)
     {
         // The bits of authorized-operations fields are no permission anything depends on.
         Asking = context.Client;
@@ -193,7 +193,7 @@ internal sealed class AdminBench : IDisposable, IPartitionLookup, ILogDirectorie
             Status = Status with { Configuration = new RaftConfiguration { Voters = voters } };
         }
 
-        _quotas.Follow(image);
+        _quotas.ApplyMetadata(image);
         _change?.TrySetResult(image);
     }
 

@@ -82,7 +82,7 @@ public sealed class QuotaApisTests
     [Fact]
     public async Task A_controller_of_the_last_release_is_not_asked_to_keep_quotas()
     {
-        using var bench = new AdminBench(ClusterFeatures.AccessLevel - 1);
+        using var bench = new AdminBench(ClusterFeatures.AclsLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
         bench.Cluster.RemoteController = static (_, _, _) => throw new InvalidOperationException("It does not know the API.");
 

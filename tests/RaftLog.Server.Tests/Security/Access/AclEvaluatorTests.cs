@@ -25,8 +25,8 @@ public class AclEvaluatorTests
     [Theory]
     [InlineData(AclPattern.Literal, "orders", Alice)]
     [InlineData(AclPattern.Literal, "*", Alice)]
-    [InlineData(AclPattern.Prefixed, "ord", StandardAcl.Everybody)]
-    [InlineData(AclPattern.Literal, "*", StandardAcl.Everybody)]
+    [InlineData(AclPattern.Prefixed, "ord", StandardAcl.WildcardPrincipal)]
+    [InlineData(AclPattern.Literal, "*", StandardAcl.WildcardPrincipal)]
     public void A_rule_that_denies_outweighs_all_that_allow(AclPattern pattern, string name, string principal)
     {
         var deny = Rule with { Permission = AclPermission.Deny, Pattern = pattern, Name = name, Principal = principal };
@@ -87,7 +87,7 @@ public class AclEvaluatorTests
     {
         var rules = Sorted([.. RulesOf(allowed, AclPermission.Allow), .. RulesOf(denied, AclPermission.Deny)]);
 
-        Assert.Equal(expected, new AclEvaluator(rules, Alice, IPAddress.Loopback, AclOperation.Read, AclResource.Topic).AllowsSome());
+        Assert.Equal(expected, new AclEvaluator(rules, Alice, IPAddress.Loopback, AclOperation.Read, AclResource.Topic).AllowsAny());
     }
 
     /// <summary>Rules from few names and values, so that most of them have to do with each other, against a look at each rule in turn.</summary>
@@ -107,9 +107,9 @@ public class AclEvaluatorTests
             var oracle = new NaiveRules(rules, principal, host, operation, resource);
 
             Assert.True(oracle.Allows(name) == search.Allows(name), $"case {i} of seed {Seed}: {principal} {host} {operation} {resource} '{name}' with\n{string.Join('\n', rules.AsEnumerable())}");
-            Assert.True(oracle.AllowsSome() == search.AllowsSome(), $"case {i} of seed {Seed}: {principal} {host} {operation} some {resource} with\n{string.Join('\n', rules.AsEnumerable())}");
+            Assert.True(oracle.AllowsSome() == search.AllowsAny(), $"case {i} of seed {Seed}: {principal} {host} {operation} some {resource} with\n{string.Join('\n', rules.AsEnumerable())}");
             if (search.Allows(name)) allowed++;
-            if (search.AllowsSome()) some++;
+            if (search.AllowsAny()) some++;
         }
 
         Assert.InRange(allowed, cases / 20, cases - (cases / 20));
@@ -125,7 +125,7 @@ public class AclEvaluatorTests
     {
         var pattern = random.Next(2) == 0 ? AclPattern.Literal : AclPattern.Prefixed;
         return new StandardAcl(
-            Pick(random, [.. Principals, StandardAcl.Everybody]),
+            Pick(random, [.. Principals, StandardAcl.WildcardPrincipal]),
             Pick(random, Resources),
             pattern,
             random.Next(6) == 0 ? "*" : NameOf(random, 4),

@@ -25,7 +25,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     public AuthorizerTests()
     {
         _broker = TestBroker.StartAsync(new TestBrokerOptions { Authorizer = _authorizer }).GetAwaiter().GetResult(); // listens at once
-        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.AccessRules, ["User:admin"]);
+        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, ["User:admin"]);
     }
 
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
@@ -48,13 +48,13 @@ public sealed class AuthorizerTests : IAsyncDisposable
     [InlineData(AclResource.Group, AclPattern.Literal, "*", true, true)]
     public async Task Allow_everyone_ends_with_any_ACL_that_matches_the_resource(AclResource resource, AclPattern pattern, string name, bool isOpen, bool isAnyOpen)
     {
-        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.AccessRules, []) { AllowsEveryoneIfNoAcl = static () => true };
+        _authorizer.Inner = new AclAuthorizer(() => _broker.Cluster.Image.Acls, []) { AllowsEveryoneIfNoAcl = static () => true };
         var client = NewClient(ClientIdentity.Anonymous);
         Assert.True(Ask(client));
 
         await GiveAsync(new StandardAcl("User:other", resource, pattern, name, StandardAcl.AnyHost, AclOperation.Describe, AclPermission.Allow));
 
-        Assert.Equal((isOpen, isAnyOpen), (Ask(client), _authorizer.AllowsSome(ContextOf(client), AclOperation.Write, AclResource.Topic)));
+        Assert.Equal((isOpen, isAnyOpen), (Ask(client), _authorizer.AllowsAny(ContextOf(client), AclOperation.Write, AclResource.Topic)));
     }
 
     [Fact]
@@ -139,12 +139,12 @@ public sealed class AuthorizerTests : IAsyncDisposable
         var context = ContextOf(NewClient(ClientIdentity.Anonymous));
 
         Assert.True(observing.Allows(context, AclOperation.Read, AclResource.Topic, "orders"));
-        Assert.True(observing.AllowsSome(context, AclOperation.Write, AclResource.Topic));
+        Assert.True(observing.AllowsAny(context, AclOperation.Write, AclResource.Topic));
         Assert.Equal([(AclOperation.Read, AclResource.Topic), (AclOperation.Write, AclResource.Topic)], missing);
 
         // Nobody misses what was not asked for, and of two ways the second one tells.
-        Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnDenial.LeaveOut));
-        Assert.False(observing.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.AskForOther));
+        Assert.True(observing.Allows(context, AclOperation.Describe, AclResource.Topic, "orders", OnDenial.Omit));
+        Assert.False(observing.Allows(context, AclOperation.Create, AclResource.Cluster, IAuthorizer.ClusterName, OnDenial.TryAlternative));
         Assert.Equal(2, missing.Count);
     }
 
@@ -174,10 +174,10 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
     private bool Ask(ClientIdentity client) => _authorizer.Allows(ContextOf(client), AclOperation.Read, AclResource.Topic, "orders", OnDenial.Fail);
 
-    private async Task GiveAsync(StandardAcl rule) => await _broker.Cluster.DecideAsync(machine => machine.DecideCreateRules([rule]), CancellationToken.None);
+    private async Task GiveAsync(StandardAcl rule) => await _broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), CancellationToken.None);
 
     private async Task TakeAsync() => await _broker.Cluster.DecideAsync(
-        static machine => machine.DecideDeleteRules([new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any)]), CancellationToken.None);
+        static machine => machine.DecideDeleteAcls([new(AclResource.Any, AclPattern.Any, null, null, null, AclOperation.Any, AclPermission.Any)]), CancellationToken.None);
 
     private async Task CreateTopicAsync()
     {
@@ -193,16 +193,16 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         internal AclAuthorizer? Inner { get; set; }
 
-        public bool HasRules => true;
+        public bool HasAcls => true;
 
-        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onRefusal)
+        public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial)
         {
-            var isAllowed = Inner!.Allows(context, operation, resource, name, onRefusal); // set before anybody asks
+            var isAllowed = Inner!.Allows(context, operation, resource, name, onDenial); // set before anybody asks
             Asked(operation).TrySetResult();
             return isAllowed;
         }
 
-        public bool AllowsSome(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Inner!.AllowsSome(context, operation, resource); // as above
+        public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => Inner!.AllowsAny(context, operation, resource); // as above
 
         internal Task AskedAsync(AclOperation operation) => Asked(operation).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 

@@ -15,18 +15,18 @@ internal sealed class RangeAssignor : IAssignor
             .OrderBy(i => input.Members[i].InstanceId ?? input.Members[i].Id, StringComparer.Ordinal)
             .ThenBy(i => input.Members[i].Id, StringComparer.Ordinal)
             .ToList();
-        var readers = new Dictionary<Guid, List<int>>();
+        var subscribers = new Dictionary<Guid, List<int>>();
         foreach (var i in order)
         {
             foreach (var topic in input.Members[i].Topics)
             {
-                if (!readers.TryGetValue(topic, out var list)) readers.Add(topic, list = []);
+                if (!subscribers.TryGetValue(topic, out var list)) subscribers.Add(topic, list = []);
                 list.Add(i);
             }
         }
 
         var assigned = input.Members.Select(static _ => new List<TopicIdPartition>()).ToList();
-        foreach (var (topic, members) in readers)
+        foreach (var (topic, members) in subscribers)
         {
             var (each, more) = Math.DivRem(input.PartitionCounts[topic], members.Count);
             var next = 0;

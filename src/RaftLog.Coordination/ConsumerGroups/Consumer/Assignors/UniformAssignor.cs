@@ -12,19 +12,19 @@ internal sealed class UniformAssignor : IAssignor
 {
     public string Name => "uniform";
 
-    public IReadOnlyList<PartitionSet> Assign(AssignorInput input) => new AssignmentBuilder(input).Share();
+    public IReadOnlyList<PartitionSet> Assign(AssignorInput input) => new AssignmentBuilder(input).Build();
 
     /// <summary>Topics with the same subscribers.</summary>
-    private sealed class Pool(IReadOnlyList<int> readers)
+    private sealed class Pool(IReadOnlyList<int> subscribers)
     {
-        private readonly Dictionary<int, List<TopicIdPartition>> _held = readers.ToDictionary(static member => member, static _ => new List<TopicIdPartition>());
+        private readonly Dictionary<int, List<TopicIdPartition>> _held = subscribers.ToDictionary(static member => member, static _ => new List<TopicIdPartition>());
 
         /// <summary>The subscribers, least loaded first; ties are in member order.</summary>
-        internal SortedSet<(int Load, int Member)> ByLoad { get; } = [.. readers.Select(static member => (0, member))];
+        internal SortedSet<(int Load, int Member)> ByLoad { get; } = [.. subscribers.Select(static member => (0, member))];
 
-        internal int ReadersCount => readers.Count;
+        internal int SubscriberCount => subscribers.Count;
 
-        internal List<TopicIdPartition> HeldBy(int member) => _held[member];
+        internal List<TopicIdPartition> AssignedTo(int member) => _held[member];
 
         /// <summary>
         /// Returns the most loaded member that has a partition in this pool, and the least loaded member, if a move improves the balance. Otherwise
@@ -61,37 +61,37 @@ internal sealed class UniformAssignor : IAssignor
             FormPools();
         }
 
-        internal IReadOnlyList<PartitionSet> Share()
+        internal IReadOnlyList<PartitionSet> Build()
         {
-            KeepPresent();
-            GiveOutFree();
-            while (LevelOnce())
+            RetainCurrentAssignments();
+            AssignUnassigned();
+            while (BalanceOnce())
             {
                 // A move in one pool may unbalance another, so repeat.
             }
 
-            return [.. Enumerable.Range(0, _loads.Length).Select(i => PartitionSet.Of(_poolsOf[i].SelectMany(pool => pool.HeldBy(i))))];
+            return [.. Enumerable.Range(0, _loads.Length).Select(i => PartitionSet.Of(_poolsOf[i].SelectMany(pool => pool.AssignedTo(i))))];
         }
 
         private void FormPools()
         {
-            var readers = new SortedDictionary<Guid, List<int>>();
+            var subscribers = new SortedDictionary<Guid, List<int>>();
             for (var i = 0; i < _input.Members.Count; i++)
             {
                 foreach (var topic in _input.Members[i].Topics)
                 {
-                    if (!readers.TryGetValue(topic, out var list)) readers.Add(topic, list = []);
+                    if (!subscribers.TryGetValue(topic, out var list)) subscribers.Add(topic, list = []);
                     list.Add(i);
                 }
             }
 
-            var byReaders = new Dictionary<string, Pool>(StringComparer.Ordinal);
-            foreach (var (topic, list) in readers)
+            var bySubscribers = new Dictionary<string, Pool>(StringComparer.Ordinal);
+            foreach (var (topic, list) in subscribers)
             {
                 var key = string.Join(',', list);
-                if (!byReaders.TryGetValue(key, out var pool))
+                if (!bySubscribers.TryGetValue(key, out var pool))
                 {
-                    byReaders.Add(key, pool = new Pool(list));
+                    bySubscribers.Add(key, pool = new Pool(list));
                     _pools.Add(pool);
                     foreach (var member in list) _poolsOf[member].Add(pool);
                 }
@@ -103,28 +103,28 @@ internal sealed class UniformAssignor : IAssignor
         /// <summary>
         /// Members keep the partitions that still exist and are still subscribed. If two members have the same partition, the first keeps it.
         /// </summary>
-        private void KeepPresent()
+        private void RetainCurrentAssignments()
         {
             for (var i = 0; i < _input.Members.Count; i++)
             {
                 var topics = _input.Members[i].Topics.ToHashSet();
-                foreach (var partition in _input.Members[i].Present.Partitions)
+                foreach (var partition in _input.Members[i].CurrentAssignment.Partitions)
                 {
                     if (!topics.Contains(partition.TopicId) || partition.Partition >= _input.PartitionCounts[partition.TopicId]) continue;
-                    if (_taken.Add(partition)) Give(_poolOf[partition.TopicId], i, partition);
+                    if (_taken.Add(partition)) AssignPartition(_poolOf[partition.TopicId], i, partition);
                 }
             }
         }
 
         /// <summary>Assigns the unassigned partitions, starting with the most constrained topics: those with the fewest subscribers.</summary>
-        private void GiveOutFree()
+        private void AssignUnassigned()
         {
-            foreach (var (topic, pool) in _poolOf.OrderBy(static row => row.Value.ReadersCount).ThenBy(static row => row.Key))
+            foreach (var (topic, pool) in _poolOf.OrderBy(static row => row.Value.SubscriberCount).ThenBy(static row => row.Key))
             {
                 for (var partition = 0; partition < _input.PartitionCounts[topic]; partition++)
                 {
                     var free = new TopicIdPartition(topic, partition);
-                    if (_taken.Add(free)) Give(pool, pool.ByLoad.Min.Member, free);
+                    if (_taken.Add(free)) AssignPartition(pool, pool.ByLoad.Min.Member, free);
                 }
             }
         }
@@ -133,18 +133,18 @@ internal sealed class UniformAssignor : IAssignor
         /// Balances each pool once, and returns true if any partition moved. Each move reduces the sum of the squared loads, which guarantees
         /// termination.
         /// </summary>
-        private bool LevelOnce()
+        private bool BalanceOnce()
         {
             var hasMoved = false;
             foreach (var pool in _pools)
             {
                 while (pool.FindMove() is var (from, to))
                 {
-                    var held = pool.HeldBy(from);
+                    var held = pool.AssignedTo(from);
                     var partition = held[^1];
                     held.RemoveAt(held.Count - 1);
                     AddLoad(from, -1);
-                    Give(pool, to, partition);
+                    AssignPartition(pool, to, partition);
                     hasMoved = true;
                 }
             }
@@ -152,9 +152,9 @@ internal sealed class UniformAssignor : IAssignor
             return hasMoved;
         }
 
-        private void Give(Pool pool, int member, TopicIdPartition partition)
+        private void AssignPartition(Pool pool, int member, TopicIdPartition partition)
         {
-            pool.HeldBy(member).Add(partition);
+            pool.AssignedTo(member).Add(partition);
             AddLoad(member, +1);
         }
 

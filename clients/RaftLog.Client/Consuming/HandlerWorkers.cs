@@ -11,18 +11,18 @@ namespace RaftLog.Client.Consuming;
 /// With <see cref="Ordering.PerPartition"/> a whole batch goes to one lane, so a short queue would block the caller while other lanes are idle. These
 /// "long" lanes are bounded by <see cref="QueuedBytes"/> instead.
 /// </remarks>
-internal sealed class WorkLanes<TKey, TValue>
+internal sealed class HandlerWorkers<TKey, TValue>
 {
-    private const int LaneRecordsMax = 8;
+    private const int QueueRecordsMax = 8;
     private const long QueuedBytesMax = 64 << 20;
 
     private readonly Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> _handler;
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _ct;
     private readonly PollTimer _pollTimer;
-    private readonly bool _hasLongLanes;
-    private readonly Lane[] _lanes;
-    private readonly Task[] _workers;
+    private readonly bool _hasUnboundedQueues;
+    private readonly Worker[] _pool;
+    private readonly Task[] _tasks;
     private readonly AsyncSignal _finished = new();
     private readonly QueuedBytes _queued = new(QueuedBytesMax);
     private Exception? _failure;
@@ -35,21 +35,21 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <param name="pollTimer">Tracks the progress of the handlers.</param>
     /// <param name="stop">Cancelled when a record fails.</param>
     /// <param name="ct">Passed to the handler.</param>
-    internal WorkLanes(
+    internal HandlerWorkers(
         Func<ConsumedRecord<TKey, TValue>, CancellationToken, ValueTask> handler, ProcessingOptions options, PollTimer pollTimer, CancellationTokenSource stop, CancellationToken ct)
     {
         (_handler, _pollTimer, _stop, _ct) = (handler, pollTimer, stop, ct);
-        _hasLongLanes = options.Ordering == Ordering.PerPartition;
-        _lanes = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Lane(_hasLongLanes ? int.MaxValue : LaneRecordsMax))];
-        if (_hasLongLanes) pollTimer.BlockedTime = BlockedTime;
-        _workers = [.. _lanes.Select(lane => Task.Run(() => WorkAsync(lane), CancellationToken.None))];
+        _hasUnboundedQueues = options.Ordering == Ordering.PerPartition;
+        _pool = [.. Enumerable.Range(0, options.MaxConcurrency).Select(_ => new Worker(_hasUnboundedQueues ? int.MaxValue : QueueRecordsMax))];
+        if (_hasUnboundedQueues) pollTimer.BlockedTime = BlockedTime;
+        _tasks = [.. _pool.Select(worker => Task.Run(() => WorkAsync(worker), CancellationToken.None))];
     }
 
     /// <summary>Called after a record is processed and its <c>PartitionFetchState</c> is updated.</summary>
     internal Action? OnFinished { get; init; }
 
     /// <summary>Called when a partition that had too many records waiting can be fetched again.</summary>
-    internal required Action OnRoom { get; init; }
+    internal required Action OnCapacity { get; init; }
 
     /// <summary>True if the application acknowledges records itself, so that returning from the handler does not.</summary>
     internal bool IsExplicit { get; init; }
@@ -70,11 +70,11 @@ internal sealed class WorkLanes<TKey, TValue>
         }
 
         var work = new Work(record, fetchState, batchBytes);
-        if (order is { } lane) return _lanes[(uint)lane % _lanes.Length].Queue.Writer.TryWrite(work);
-        for (var i = 0; i < _lanes.Length; i++)
+        if (order is { } worker) return _pool[(uint)worker % _pool.Length].Queue.Writer.TryWrite(work);
+        for (var i = 0; i < _pool.Length; i++)
         {
-            _next = (_next + 1) % _lanes.Length;
-            if (_lanes[_next].Queue.Writer.TryWrite(work)) return true;
+            _next = (_next + 1) % _pool.Length;
+            if (_pool[_next].Queue.Writer.TryWrite(work)) return true;
         }
 
         return false;
@@ -93,13 +93,13 @@ internal sealed class WorkLanes<TKey, TValue>
     }
 
     /// <summary>Waits until no handler is running for these revoked or lost partitions.</summary>
-    internal async Task SettleAsync(IReadOnlyCollection<OwnedPartition> partitions)
+    internal async Task WaitForHandlersAsync(IReadOnlyCollection<OwnedPartition> partitions)
     {
         // A worker publishes Current before it checks IsOver, so it is either seen here or skips the record.
         while (true)
         {
             var finished = NextFinished();
-            if (!Array.Exists(_lanes, lane => lane.Current is { IsOver: true } fetchState && partitions.Contains(fetchState.Partition))) return;
+            if (!Array.Exists(_pool, worker => worker.Current is { IsEnded: true } fetchState && partitions.Contains(fetchState.Partition))) return;
             await finished.ConfigureAwait(false);
         }
     }
@@ -108,7 +108,7 @@ internal sealed class WorkLanes<TKey, TValue>
     internal void Wake()
     {
         // A non-empty lane checks after its next record anyway.
-        foreach (var lane in _lanes.Where(static lane => lane.Queue.Reader.Count == 0)) lane.Queue.Writer.TryWrite(default);
+        foreach (var worker in _pool.Where(static worker => worker.Queue.Reader.Count == 0)) worker.Queue.Writer.TryWrite(default);
     }
 
     /// <summary>Stops accepting records and waits for the queued records.</summary>
@@ -119,8 +119,8 @@ internal sealed class WorkLanes<TKey, TValue>
     {
         _mustFinish = mustFinish;
         if (mustFinish is not null) Wake();
-        foreach (var lane in _lanes) lane.Queue.Writer.TryComplete();
-        return Task.WhenAll(_workers);
+        foreach (var worker in _pool) worker.Queue.Writer.TryComplete();
+        return Task.WhenAll(_tasks);
     }
 
     /// <summary>Waits for the running handlers and starts no more.</summary>
@@ -137,35 +137,35 @@ internal sealed class WorkLanes<TKey, TValue>
     /// Returns the age of the oldest running handler that has a backlog. Only long lanes need this: a full short lane blocks the read loop, which
     /// <c>PollTimer</c> detects.
     /// </summary>
-    private TimeSpan BlockedTime() => _lanes.Max(lane =>
-        lane.Current is { } fetchState && (lane.Queue.Reader.Count > LaneRecordsMax || fetchState.Queued.IsFull) ? _pollTimer.Time.GetElapsedTime(lane.BeganAt) : TimeSpan.Zero);
+    private TimeSpan BlockedTime() => _pool.Max(worker =>
+        worker.Current is { } fetchState && (worker.Queue.Reader.Count > QueueRecordsMax || fetchState.Queued.IsFull) ? _pollTimer.Time.GetElapsedTime(worker.BeganAt) : TimeSpan.Zero);
 
-    private async Task WorkAsync(Lane lane)
+    private async Task WorkAsync(Worker worker)
     {
         // A handler's flush then reports the handler's records, whichever of its methods enqueued them.
         FlushScope.Current = new FlushScope();
-        while (await lane.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+        while (await worker.Queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {
-            while (TryTake(lane, out var work))
+            while (TryTake(worker, out var work))
             {
-                if (_hasLongLanes) lane.BeganAt = _pollTimer.Time.GetTimestamp();
-                lane.Begin(work.FetchState);
-                if (!work.FetchState.IsOver && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
-                lane.End();
-                _pollTimer.Beat();
+                if (_hasUnboundedQueues) worker.BeganAt = _pollTimer.Time.GetTimestamp();
+                worker.Begin(work.FetchState);
+                if (!work.FetchState.IsEnded && !_stop.IsCancellationRequested) await HandleAsync(work).ConfigureAwait(false);
+                worker.End();
+                _pollTimer.RecordProgress();
                 SignalFinished();
             }
         }
     }
 
     /// <summary>The lane's next record to process. Those of paused partitions are set aside, so that the other partitions continue.</summary>
-    private bool TryTake(Lane lane, out Work work)
+    private bool TryTake(Worker worker, out Work work)
     {
-        while (!lane.TryTakeResumed(_mustFinish, out work))
+        while (!worker.TryTakeResumed(_mustFinish, out work))
         {
-            if (!lane.Queue.Reader.TryRead(out work)) return false;
+            if (!worker.Queue.Reader.TryRead(out work)) return false;
             if (work.BatchBytes > 0) Release(work);
-            if (work.FetchState is not null && !lane.TrySetAside(work)) break;
+            if (work.FetchState is not null && !worker.TryDeferPaused(work)) break;
             SignalFinished(); // there is room in the lane
         }
 
@@ -182,7 +182,7 @@ internal sealed class WorkLanes<TKey, TValue>
     private void Release(in Work work)
     {
         if (_queued.Remove(work.BatchBytes)) _finished.Set();
-        if (work.FetchState.Queued.Remove(work.BatchBytes)) OnRoom();
+        if (work.FetchState.Queued.Remove(work.BatchBytes)) OnCapacity();
     }
 
     private async ValueTask HandleAsync(Work work)
@@ -193,7 +193,7 @@ internal sealed class WorkLanes<TKey, TValue>
             if (!IsExplicit) work.FetchState.Finish(work.Record.Offset);
             OnFinished?.Invoke();
         }
-        catch (OperationCanceledException) when (work.FetchState.IsOver)
+        catch (OperationCanceledException) when (work.FetchState.IsEnded)
         {
             // The partition was revoked during a retry backoff. Its next owner receives the record.
         }
@@ -208,7 +208,7 @@ internal sealed class WorkLanes<TKey, TValue>
     /// <summary>A record in a lane. The default value only wakes the lane.</summary>
     private readonly record struct Work(ConsumedRecord<TKey, TValue> Record, PartitionFetchState FetchState, long BatchBytes);
 
-    private sealed class Lane(int capacity)
+    private sealed class Worker(int capacity)
     {
         private readonly Dictionary<PartitionFetchState, Queue<Work>> _paused = [];
         private PartitionFetchState? _current;
@@ -221,7 +221,7 @@ internal sealed class WorkLanes<TKey, TValue>
         internal long BeganAt { get; set; }
 
         /// <summary>Keeps a record if its partition is paused, or if earlier records of that partition are still set aside.</summary>
-        internal bool TrySetAside(in Work work)
+        internal bool TryDeferPaused(in Work work)
         {
             if (_paused.Count == 0 || !_paused.TryGetValue(work.FetchState, out var queue))
             {
@@ -239,7 +239,7 @@ internal sealed class WorkLanes<TKey, TValue>
             if (_paused.Count == 0) return false;
             foreach (var (fetchState, queue) in _paused)
             {
-                if (fetchState.Partition.IsPaused && !fetchState.IsOver && fetchState != mustFinish) continue;
+                if (fetchState.Partition.IsPaused && !fetchState.IsEnded && fetchState != mustFinish) continue;
                 work = queue.Dequeue();
                 if (queue.Count == 0) _paused.Remove(fetchState);
                 return true;

@@ -7,20 +7,20 @@ namespace RaftLog.Net;
 /// sending would therefore starve the thread's other sockets, including those that carry broker heartbeats. Each connection's read loop has one
 /// instance.
 /// </summary>
-public sealed class ThreadTurn
+public sealed class ThreadTimeSlice
 {
     /// <summary>A connection does not yield before it has processed this many bytes in a row.</summary>
     private const long BytesMin = 64 << 10;
 
     /// <summary>The delay that lets the pipe's receive loop drain the socket or fill the pipe, and so release its thread.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan YieldDelay = TimeSpan.FromMilliseconds(1);
 
     private static readonly long SocketThreadTicks = Stopwatch.Frequency / 20;
     private static readonly long PoolThreadTicks = Stopwatch.Frequency / 500;
 
     /// <summary>The connection that this thread served last.</summary>
     [ThreadStatic]
-    private static ThreadTurn? _last;
+    private static ThreadTimeSlice? _last;
 
     private long _since;
     private long _bytes;
@@ -31,7 +31,7 @@ public sealed class ThreadTurn
     /// queued there.
     /// </summary>
     /// <param name="bytes">The number of bytes processed; at least 0.</param>
-    public ValueTask WorkedOnAsync(long bytes)
+    public ValueTask YieldIfDueAsync(long bytes)
     {
         if (_last != this)
         {
@@ -41,11 +41,11 @@ public sealed class ThreadTurn
 
         _bytes += bytes;
         if (_bytes < BytesMin) return default;
-        var isOfPool = Thread.CurrentThread.IsThreadPoolThread;
-        if (Stopwatch.GetTimestamp() - _since < (isOfPool ? PoolThreadTicks : SocketThreadTicks)) return default;
+        var isPoolThread = Thread.CurrentThread.IsThreadPoolThread;
+        if (Stopwatch.GetTimestamp() - _since < (isPoolThread ? PoolThreadTicks : SocketThreadTicks)) return default;
         _last = null;
-        return new ValueTask(isOfPool ? LetOthersGoFirstAsync() : Task.Delay(Pause));
+        return new ValueTask(isPoolThread ? YieldAsync() : Task.Delay(YieldDelay));
     }
 
-    private static async Task LetOthersGoFirstAsync() => await Task.Yield();
+    private static async Task YieldAsync() => await Task.Yield();
 }

@@ -1,12 +1,12 @@
 namespace RaftLog.Client.Connections;
 
 /// <summary>Selects the highest version of each API that both the client and one broker support.</summary>
-internal sealed class OfferedVersions
+internal sealed class BrokerApiVersions
 {
     private readonly Dictionary<ApiKey, VersionRange> _offered = [];
     private readonly Dictionary<string, short> _features = [];
 
-    internal OfferedVersions(ApiVersionsResponse response)
+    internal BrokerApiVersions(ApiVersionsResponse response)
     {
         // Tolerate duplicate entries.
         foreach (var api in response.ApiKeys) _offered[(ApiKey)api.ApiKey] = new VersionRange(api.MinVersion, api.MaxVersion);
@@ -22,7 +22,7 @@ internal sealed class OfferedVersions
     /// <summary>Selects an API version. Returns false and an error message if there is no common version.</summary>
     internal bool TryChoose(ApiKey api, out short version, out string? problem, short versionMax = short.MaxValue)
     {
-        var known = Known(api);
+        var known = ClientVersions(api);
         problem = null;
         version = -1;
         if (!_offered.TryGetValue(api, out var offered))
@@ -48,7 +48,7 @@ internal sealed class OfferedVersions
     /// <summary>
     /// Returns the versions that this client uses. Some APIs are capped because later versions identify topics by id instead of name.
     /// </summary>
-    private static VersionRange Known(ApiKey api)
+    private static VersionRange ClientVersions(ApiKey api)
     {
         var versions = MessageTable.Get(api).Versions;
         return api switch

@@ -3,13 +3,13 @@ using System.Globalization;
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster reassignments throttle</c></summary>
-internal sealed class MovesThrottle : Verb
+internal sealed class ReassignmentsThrottle : Verb
 {
     private const string Config = "leader.replication.throttled.rate";
 
-    private readonly Argument<long> _rate = Values.One("rate", "Bytes per second that each broker sends to new replicas, such as 200MiB; or default.", Parse);
+    private readonly Argument<long> _rate = Values.SingleArgument("rate", "Bytes per second that each broker sends to new replicas, such as 200MiB; or default.", Parse);
 
-    public MovesThrottle()
+    public ReassignmentsThrottle()
         : base(
             "throttle",
             "Set the cluster-wide replication throttle for reassignments.\nClears per-broker overrides on running brokers. Apache Kafka applies the throttle only to topics that have leader.replication.throttled.replicas.",

@@ -5,24 +5,24 @@ using RaftLog.Storage.Disks;
 namespace RaftLog.Storage.Log;
 
 /// <summary>A small file beside a log: a CRC-32C (little-endian), then the note.</summary>
-internal sealed class RewriteNote(string name, bool isDurable)
+internal sealed class SidecarFile(string name, bool isDurable)
 {
     private const int CrcBytes = 4;
 
     /// <summary>The compaction progress. If this note is lost, compaction repeats work.</summary>
-    public static RewriteNote Progress { get; } = new("compaction", isDurable: false);
+    public static SidecarFile Progress { get; } = new("compaction", isDurable: false);
 
     /// <summary>The compaction progress of the logs that this log was copied from.</summary>
-    public static RewriteNote Origin { get; } = new("origin", isDurable: true);
+    public static SidecarFile Origin { get; } = new("origin", isDurable: true);
 
     /// <summary>See <see cref="StateRepair.ReadSkipped"/>.</summary>
-    public static RewriteNote SkippedInReplay { get; } = new("skipped", isDurable: true);
+    public static SidecarFile SkippedInReplay { get; } = new("skipped", isDurable: true);
 
-    public bool TryWrite(SegmentFiles files, ReadOnlySpan<byte> note)
+    public bool TryWrite(SegmentFiles files, ReadOnlySpan<byte> content)
     {
-        var bytes = new byte[CrcBytes + note.Length];
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32C.Compute(note));
-        note.CopyTo(bytes.AsSpan(CrcBytes));
+        var bytes = new byte[CrcBytes + content.Length];
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes, Crc32C.Compute(content));
+        content.CopyTo(bytes.AsSpan(CrcBytes));
         try
         {
             if (isDurable) files.CreateDirectory();

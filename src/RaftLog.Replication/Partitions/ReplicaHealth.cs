@@ -1,7 +1,7 @@
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The health of a replica. Every state except <see cref="Healthy"/> rejects writes with a retriable error.</summary>
-public enum PartitionHealth : byte
+public enum ReplicaHealth : byte
 {
     /// <summary>Serves reads and writes.</summary>
     Healthy,

@@ -4,4 +4,4 @@ namespace RaftLog.Records;
 /// <param name="Index">The record's zero-based index in the batch.</param>
 /// <param name="Reason">The validation error.</param>
 /// <param name="Value">The record's timestamp in ms, or its offset delta if the delta is the invalid field.</param>
-public readonly record struct RecordRefusal(int Index, BatchValidationResult Reason, long Value);
+public readonly record struct RecordRejection(int Index, BatchValidationResult Reason, long Value);

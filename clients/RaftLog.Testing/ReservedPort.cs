@@ -4,11 +4,11 @@ using System.Net.Sockets;
 namespace RaftLog.Testing;
 
 /// <summary>Reserves a stopped broker's port until the broker restarts. Clients get "connection refused".</summary>
-internal sealed class HeldPort : IDisposable
+internal sealed class ReservedPort : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-    internal HeldPort(int port)
+    internal ReservedPort(int port)
     {
         try
         {
@@ -21,7 +21,7 @@ internal sealed class HeldPort : IDisposable
     }
 
     /// <summary>Releases the port before the broker binds it, on systems where both sockets cannot share it.</summary>
-    internal void BrokerStarts()
+    internal void OnBrokerStarting()
     {
         // Only on Linux may a second socket be bound to a port on which the first does not listen.
         if (!OperatingSystem.IsLinux()) Dispose();

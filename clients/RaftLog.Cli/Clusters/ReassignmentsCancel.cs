@@ -1,11 +1,11 @@
 namespace RaftLog.Cli.Clusters;
 
 /// <summary><c>raftlog cluster reassignments cancel</c></summary>
-internal sealed class MovesCancel : Verb
+internal sealed class ReassignmentsCancel : Verb
 {
-    private readonly Argument<string[]> _topics = Values.Names("topic", "The topics whose reassignments to cancel; all topics by default.", isOptional: true);
+    private readonly Argument<string[]> _topics = Values.NamesArgument("topic", "The topics whose reassignments to cancel; all topics by default.", isOptional: true);
 
-    public MovesCancel()
+    public ReassignmentsCancel()
         : base("cancel", "Cancel ongoing reassignments, and keep the original replicas.", "raftlog cluster reassignments cancel orders") => Add(_topics, NameKind.Topic);
 
     internal override async Task RunAsync(Invocation run)
@@ -23,7 +23,7 @@ internal sealed class MovesCancel : Verb
         await run.ConfirmAndApplyAsync("MoveCancel", new Change(
             $"cancel {what}, and discard the data copied so far",
             $"Cancelled {what}.",
-            new Row { { "moves", Cell.Table(ClusterRows.Moves(moves)) } },
+            new Row { { "moves", Cell.Table(ClusterRows.Reassignments(moves)) } },
             async () =>
             {
                 // Some reassignments may have completed during the confirmation prompt.

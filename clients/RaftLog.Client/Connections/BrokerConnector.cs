@@ -8,7 +8,7 @@ namespace RaftLog.Client.Connections;
 /// <summary>
 /// Opens a TCP stream to a broker, with TLS if configured. Blocking steps run on dedicated threads; see <see cref="SocketStream"/>.
 /// </summary>
-internal static class Dialler
+internal static class BrokerConnector
 {
     private const int KeepAliveIntervalSecondsMax = 10;
     private const int KeepAliveProbes = 3;
@@ -21,17 +21,17 @@ internal static class Dialler
     internal static async Task<Stream> ConnectAsync(BrokerAddress address, RaftLogClientOptions options, Action accepted, CancellationToken ct)
     {
         using var limit = new CancellationTokenSource(options.ConnectTimeout, options.TimeProvider);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limit.Token, ct);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         var isAccepted = false;
         try
         {
-            await OnOwnThreadAsync(() => socket.Connect(address.Host, address.Port), either.Token).ConfigureAwait(false);
+            await RunOnDedicatedThreadAsync(() => socket.Connect(address.Host, address.Port), linked.Token).ConfigureAwait(false);
             isAccepted = true;
             accepted();
             var stream = new SocketStream(socket);
             KeepAlive(stream.Socket, options.TcpKeepAlive);
-            return options.Tls is { Enabled: true } tls ? await SecureAsync(stream, address, tls, options, either.Token).ConfigureAwait(false) : stream;
+            return options.Tls is { Enabled: true } tls ? await HandshakeTlsAsync(stream, address, tls, options, linked.Token).ConfigureAwait(false) : stream;
         }
         catch (Exception e)
         {
@@ -46,7 +46,7 @@ internal static class Dialler
                 IOException => $"The broker closed the connection during the TLS handshake: the listener may not use TLS. {options.Tls?.AdviceOnClose()}",
 
                 // Recreate the message without the raw socket address, such as [::ffff:127.0.0.1].
-                SocketException refusal => $"{new SocketException((int)refusal.SocketErrorCode).Message.TrimEnd('.')}.",
+                SocketException rejection => $"{new SocketException((int)rejection.SocketErrorCode).Message.TrimEnd('.')}.",
                 _ => $"{e.Message.TrimEnd('.')}.",
             };
             throw new CallFailedException(new Problem(ErrorCode.NetworkException, address.ToString(), detail, e), mayHaveArrived: false);
@@ -71,43 +71,43 @@ internal static class Dialler
         }
     }
 
-    private static async Task<SslStream> SecureAsync(
+    private static async Task<SslStream> HandshakeTlsAsync(
         SocketStream plain, BrokerAddress address, TlsOptions tls, RaftLogClientOptions options, CancellationToken ct)
     {
-        (string Detail, string Remedy)? refusal = null;
+        (string Detail, string Remedy)? rejection = null;
         var name = tls.ServerName ?? address.Host;
         try
         {
             tls = await TlsProviders.ResolveAsync(tls, address, ct).ConfigureAwait(false);
-            var (trust, own) = await ReadFilesAsync(tls, options, ct).ConfigureAwait(false);
+            var (trust, clientCertificate) = await ReadFilesAsync(tls, options, ct).ConfigureAwait(false);
             var secured = new SslStream(plain);
-            await OnOwnThreadAsync(() => secured.AuthenticateAsClient(new SslClientAuthenticationOptions
+            await RunOnDedicatedThreadAsync(() => secured.AuthenticateAsClient(new SslClientAuthenticationOptions
             {
                 TargetHost = name,
-                ClientCertificateContext = own,
+                ClientCertificateContext = clientCertificate,
                 CertificateChainPolicy = trust.Policy(),
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                    (refusal = trust.ProblemWith(name, certificate, chain, errors)) is null,
+                    (rejection = trust.ProblemWith(name, certificate, chain, errors)) is null,
             }), ct).ConfigureAwait(false);
             return secured;
         }
         catch (TlsFileException e)
         {
-            throw Final(e.Message, "Certificates are loaded again for each connection.", e);
+            throw NonRetriable(e.Message, "Certificates are loaded again for each connection.", e);
         }
         catch (AuthenticationException e)
         {
-            var (detail, remedy) = refusal ?? (
+            var (detail, remedy) = rejection ?? (
                 $"The TLS handshake failed: {(e.InnerException ?? e).Message.TrimEnd('.')}.",
                 $"If this listener does not use TLS, use another listener{(options.Sasl is null ? ", or leave Tls out of the client's options" : "")}.");
-            throw Final(detail, remedy, e);
+            throw NonRetriable(detail, remedy, e);
         }
 
-        CallFailedException Final(string detail, string remedy, Exception cause) =>
+        CallFailedException NonRetriable(string detail, string remedy, Exception cause) =>
             new(new Problem(ErrorCode.NetworkException, address.ToString(), detail, cause, remedy), mayHaveArrived: false);
     }
 
-    private static async Task OnOwnThreadAsync(Action action, CancellationToken ct)
+    private static async Task RunOnDedicatedThreadAsync(Action action, CancellationToken ct)
     {
         var work = Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         try
@@ -127,13 +127,13 @@ internal static class Dialler
     {
         try
         {
-            return (TlsFiles.ReadTrust(tls), TlsFiles.ReadOwn(tls));
+            return (TlsFiles.ReadTrust(tls), TlsFiles.ReadClientCertificate(tls));
         }
         catch (TlsFileException)
         {
             // Retry once: during a rotation, the new certificate may be written before its key.
             await Task.Delay(options.RetryBackoff, options.TimeProvider, ct).ConfigureAwait(false);
-            return (TlsFiles.ReadTrust(tls), TlsFiles.ReadOwn(tls));
+            return (TlsFiles.ReadTrust(tls), TlsFiles.ReadClientCertificate(tls));
         }
     }
 }
