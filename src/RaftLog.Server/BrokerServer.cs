@@ -104,7 +104,7 @@ public sealed class BrokerServer : IAsyncDisposable
             await _member.DisposeAsync();
             await _node.CloseAsync();
             _rateLimitedLoggers.Dispose();
-            Hosting.Log.Stopped(_logger);
+            ServerLog.Stopped(_logger);
             _completion.TrySetResult();
         }
         catch (Exception e)

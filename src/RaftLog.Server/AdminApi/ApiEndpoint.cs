@@ -49,7 +49,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
         catch (Exception e) when (!context.Response.HasStarted)
         {
             // The request's only catch-all for unexpected exceptions.
-            Log.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
+            AdminApiLog.RequestFailed(logger, context.Request.Method, context.Request.Path.ToUriComponent(), e);
             await WriteProblemAsync(context, ApiException.Of(ErrorCode.UnknownServerError, "The request failed", "this is a bug in RaftLog. See the broker log for details."));
         }
     }

@@ -84,7 +84,7 @@ internal sealed class ClientConnection
 #pragma warning restore CA1031
         {
             SetCloseReason(ConnectionCloseReason.OwnFault);
-            Log.ConnectionFailed(_services.Logger, Client, e);
+            ConnectionLog.ConnectionFailed(_services.Logger, Client, e);
         }
 
         await CloseAsync();
@@ -128,7 +128,7 @@ internal sealed class ClientConnection
     internal void CheckCertificate()
     {
         if (_certificate?.Problem() is not { } problem) return;
-        Log.CertificateWithdrawn(_services.Logger, Client, Client.Listener, problem);
+        ConnectionLog.CertificateWithdrawn(_services.Logger, Client, Client.Listener, problem);
         Abort(ConnectionCloseReason.LoginFailed);
     }
 
@@ -146,12 +146,12 @@ internal sealed class ClientConnection
         {
             var allowed = options.FrameTimeout + TimeSpan.FromSeconds((double)Volatile.Read(ref _frameBytes) / options.FrameBytesPerSecondMin);
             if (!_responses.IsFull && !_awaitsMemory && HasPassed(frameStarted, allowed)) TimeOut("timeout waiting for the rest of a request");
-            else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) Log.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
+            else if (_awaitsMemory && HasPassed(frameStarted, ReportedMemoryWait)) ConnectionLog.RequestMemoryExhausted(_services.Logger, options.RequestMemoryBytesMax);
         }
         else if (_responses.InFlight == 0 && HasPassed(Math.Max(Interlocked.Read(ref _lastActivityTimestamp), _responses.LastBusyTimestamp), options.IdleTimeout))
         {
             // Nothing is in flight, so close gracefully. Clients report a TCP reset as an error (KP-6).
-            Log.ConnectionTimedOut(_services.Logger, Client, "idle timeout");
+            ConnectionLog.ConnectionTimedOut(_services.Logger, Client, "idle timeout");
             End(ConnectionCloseReason.Idle);
         }
     }
@@ -165,7 +165,7 @@ internal sealed class ClientConnection
         if ((_sendProgress.FlushStarted, _sendProgress.SentBytes) != (since, sent)) _sendProgress = (since, sent, _services.Time.GetTimestamp());
         var allowed = TimeSpan.FromSeconds((double)_services.Options.SendBytesMax / _services.Options.FrameBytesPerSecondMin);
         if (!isMemoryNeeded || !HasPassed(_sendProgress.SeenAt, allowed)) return;
-        Log.StalledReaderClosed(_services.Logger, Client);
+        ConnectionLog.StalledReaderClosed(_services.Logger, Client);
         Abort(ConnectionCloseReason.StalledReader);
     }
 
@@ -327,12 +327,12 @@ internal sealed class ClientConnection
     private void Reject(ProtocolViolation problem)
     {
         SetCloseReason(ConnectionCloseReason.Protocol);
-        Log.ProtocolViolated(_services.Logger, Client, Client.Listener, problem);
+        ConnectionLog.ProtocolViolated(_services.Logger, Client, Client.Listener, problem);
     }
 
     private void TimeOut(string what)
     {
-        Log.ConnectionTimedOut(_services.Logger, Client, what);
+        ConnectionLog.ConnectionTimedOut(_services.Logger, Client, what);
         Abort(ConnectionCloseReason.Idle);
     }
 

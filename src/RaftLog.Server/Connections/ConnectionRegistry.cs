@@ -78,7 +78,7 @@ internal sealed class ConnectionRegistry : IDisposable
         catch (OperationCanceledException)
         {
             var rest = Snapshot();
-            Log.DrainCutOff(_logger, rest.Length);
+            ConnectionLog.DrainCutOff(_logger, rest.Length);
             foreach (var connection in rest) connection.Abort(ConnectionCloseReason.Drained);
         }
     }

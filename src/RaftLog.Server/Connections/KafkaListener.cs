@@ -29,7 +29,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         }
 
         services.Metrics.ConnectionOpened(name);
-        Log.ConnectionOpened(services.Logger, address, name);
+        ConnectionLog.ConnectionOpened(services.Logger, address, name);
         var closeReason = ConnectionCloseReason.OwnFault;
         LinkedListNode<ConnectionContext>? pending = null;
         try
@@ -50,7 +50,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
             services.Unauthenticated.Remove(pending);
             services.Limiter.Leave(address.Address);
             services.Metrics.ConnectionClosed(name, closeReason);
-            Log.ConnectionClosed(services.Logger, address, closeReason);
+            ConnectionLog.ConnectionClosed(services.Logger, address, closeReason);
         }
     }
 
@@ -76,7 +76,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
         var entry = services.Unauthenticated.Add(connection, out var oldest);
         if (oldest is null) return entry;
         services.Metrics.ConnectionRejected(name, UnauthenticatedConnections.Limit);
-        Log.OldestUnauthenticatedClosed(services.Logger, oldest.RemoteEndPoint, services.Options.UnauthenticatedConnectionsMax);
+        ConnectionLog.OldestUnauthenticatedClosed(services.Logger, oldest.RemoteEndPoint, services.Options.UnauthenticatedConnectionsMax);
         oldest.Abort();
         return entry;
     }
@@ -134,7 +134,7 @@ internal sealed class KafkaListener(string name, ConnectionServices services, IC
     private void Reject(ConnectionContext connection, IPEndPoint address, (string Name, int Allowed) limit)
     {
         services.Metrics.ConnectionRejected(name, limit.Name);
-        Log.ConnectionRefused(services.Logger, address, name, limit.Name, limit.Allowed);
+        ConnectionLog.ConnectionRefused(services.Logger, address, name, limit.Name, limit.Allowed);
         connection.Abort();
     }
 }

@@ -270,7 +270,7 @@ internal sealed class ResponseQueue : IResponseQueue
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            if (!_isClosed) Log.AnswerFailed(_services.Logger, _connection.Client, e);
+            if (!_isClosed) ConnectionLog.AnswerFailed(_services.Logger, _connection.Client, e);
             _connection.Abort(ConnectionCloseReason.OwnFault);
             Discard();
         }

@@ -23,7 +23,7 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
         {
             if (await DetectForeignProtocolAsync(connection.Transport.Input, client, any.Token) is { } rejection)
             {
-                Log.ProtocolViolated(services.Logger, client, client.Listener, rejection);
+                ConnectionLog.ProtocolViolated(services.Logger, client, client.Listener, rejection);
                 return (null, ConnectionCloseReason.Protocol);
             }
 
@@ -32,14 +32,14 @@ internal sealed class TlsHandshaker(IClientTls tls, ConnectionServices services)
         }
         catch (AuthenticationException e)
         {
-            Log.HandshakeFailed(services.Logger, client, client.Listener, rejected ?? new(e.GetBaseException().Message));
+            ConnectionLog.HandshakeFailed(services.Logger, client, client.Listener, rejected ?? new(e.GetBaseException().Message));
             if (rejected is null) return (null, ConnectionCloseReason.Protocol);
             services.Audit?.CertificateRejected(client);
             return (null, ConnectionCloseReason.LoginFailed);
         }
         catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
-            Log.ConnectionTimedOut(services.Logger, client, "TLS handshake timeout");
+            ConnectionLog.ConnectionTimedOut(services.Logger, client, "TLS handshake timeout");
             return (null, ConnectionCloseReason.Idle);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ConnectionAbortedException)

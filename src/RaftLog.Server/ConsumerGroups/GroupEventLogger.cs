@@ -15,29 +15,29 @@ internal sealed class GroupEventLogger(ILogger logger, IGroupObserver metrics) :
     public void RebalanceStarted(string groupId, GroupRebalanceReason reason)
     {
         metrics.RebalanceStarted(groupId, reason);
-        Log.RebalanceStarted(logger, LoggedId.Of(groupId), Describe(reason));
+        GroupLog.RebalanceStarted(logger, LoggedId.Of(groupId), Describe(reason));
     }
 
     /// <inheritdoc/>
     public void RebalanceCompleted(string groupId, int generation, int members)
     {
         metrics.RebalanceCompleted(groupId, generation, members);
-        if (members == 0) Log.GroupEmptied(logger, LoggedId.Of(groupId), generation);
-        else Log.RebalanceCompleted(logger, LoggedId.Of(groupId), generation, members);
+        if (members == 0) GroupLog.GroupEmptied(logger, LoggedId.Of(groupId), generation);
+        else GroupLog.RebalanceCompleted(logger, LoggedId.Of(groupId), generation, members);
     }
 
     /// <inheritdoc/>
     public void MemberJoined(in MemberIdentity member, int members)
     {
         metrics.MemberJoined(member, members);
-        Log.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), members);
+        GroupLog.MemberJoined(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), members);
     }
 
     /// <inheritdoc/>
     public void MemberLeft(in MemberIdentity member, in MemberDeparture departure, int members)
     {
         metrics.MemberLeft(member, departure, members);
-        Log.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), Describe(departure), members);
+        GroupLog.MemberLeft(logger, LoggedId.Of(member.GroupId), LoggedId.Of(member.ClientId), MemberHost.AddressOf(member.ClientHost), Describe(departure), members);
     }
 
     /// <inheritdoc/>

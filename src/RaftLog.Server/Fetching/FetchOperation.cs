@@ -291,7 +291,7 @@ internal sealed class FetchOperation : Deadline, IPartitionWatcher, IPendingWork
 
     private void Fail(Exception exception)
     {
-        Requests.Log.RequestFailed(_dependencies.Logger, _context.Api, _context.Version, _context.Client, exception);
+        RequestLog.RequestFailed(_dependencies.Logger, _context.Api, _context.Version, _context.Client, exception);
         Finish();
         _context.RecordError(ErrorCode.UnknownServerError);
         _context.Respond(FetchResponseBuilder.Failed(_plan, ErrorCode.UnknownServerError));

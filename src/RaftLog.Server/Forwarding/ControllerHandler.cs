@@ -71,7 +71,7 @@ internal sealed class ControllerHandler(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Respond(handler, context, request);
         }
     }

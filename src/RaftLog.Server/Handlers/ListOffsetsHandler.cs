@@ -215,7 +215,7 @@ internal sealed class ListOffsetsHandler(
             catch (Exception e)
 #pragma warning restore CA1031
             {
-                Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+                RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
                 HandlerFailure.Respond(handler, context, request);
             }
         }

@@ -19,7 +19,7 @@ internal sealed class SaslAuthenticateHandler(ILogger logger)
     {
         if (context.Client.Sasl is not { } authenticator)
         {
-            Connections.Log.SaslRefused(Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            ConnectionLog.SaslRefused(Logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
             return Fail(context, ErrorCode.IllegalSaslState);
         }
 

@@ -20,7 +20,7 @@ internal sealed class SaslHandshakeHandler(ILogger logger)
     {
         if (context.Client.Sasl is not { } authenticator)
         {
-            Connections.Log.SaslRefused(logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
+            ConnectionLog.SaslRefused(logger, context.Client, context.Client.Listener, context.Client.Security.KafkaName());
             return BuildErrorResponse(context, request, ErrorCode.IllegalSaslState);
         }
 

@@ -224,7 +224,7 @@ internal sealed class BrokerNode
         }
         catch (DiskException e)
         {
-            Log.NoMetaProperties(Logger, e.Message);
+            NodeLog.NoMetaProperties(Logger, e.Message);
         }
     }
 

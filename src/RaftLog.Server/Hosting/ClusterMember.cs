@@ -118,7 +118,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         if (!_node.IsStandalone) _registration.StartHeartbeats(_stopping.Token);
         _reports.Start(_stopping.Token);
         await WaitUntilUnfencedAsync(cancellationToken);
-        Log.Recovered(_logger, _node.Host.Partitions.Count(), (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds);
+        NodeLog.Recovered(_logger, _node.Host.Partitions.Count(), (long)Stopwatch.GetElapsedTime(clock).TotalMilliseconds);
     }
 
     /// <summary>
@@ -132,12 +132,12 @@ internal sealed class ClusterMember : IAsyncDisposable
         try
         {
             var left = await _node.Host.DrainAsync(timeout * 0.8);
-            if (left > 0) Log.StillLed(_logger, left);
+            if (left > 0) NodeLog.StillLed(_logger, left);
             await _registration.LeaveAsync(limit.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or MetadataUnavailableException)
         {
-            Log.LeftUnsaid(_logger, e.Message);
+            NodeLog.LeftUnsaid(_logger, e.Message);
         }
     }
 

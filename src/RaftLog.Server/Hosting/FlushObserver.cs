@@ -8,5 +8,5 @@ internal sealed class FlushObserver(ILogger logger) : IFlushObserver
 {
     /// <inheritdoc/>
     public void OnEscapedException(IFlushable flushable, Exception exception) =>
-        Log.EscapedException(logger, "flush", exception);
+        NodeLog.EscapedException(logger, "flush", exception);
 }

@@ -38,7 +38,7 @@ internal sealed class ListenAddress(string section, ListenEndPoint endPoint)
             throw new BrokerStartException(Explain(e), e);
         }
 
-        if (endPoint.AddressInUse is { } taken) Log.ListensOnOneAddress(logger, taken.Port, taken.Address, section, endPoint.Address);
+        if (endPoint.AddressInUse is { } taken) ServerLog.ListensOnOneAddress(logger, taken.Port, taken.Address, section, endPoint.Address);
     }
 
     private static ListenAddress Of(BrokerOptions options, string section, string address, int port)

@@ -5,6 +5,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Hosting.Control;
 
 namespace RaftLog.Server.Hosting;
 
@@ -35,7 +36,7 @@ internal sealed class MetadataDecision<TResult>(
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Log.Undecidable(logger, e);
+            ControllerLog.Undecidable(logger, e);
             _hasFailed = true;
             return null;
         }

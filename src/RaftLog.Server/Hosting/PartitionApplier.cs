@@ -267,7 +267,7 @@ internal sealed class PartitionApplier
     private bool DeleteExcluded(TopicImage topic, PartitionImage partition)
     {
         var isDeleted = _host.DeleteExcluded(topic.GroupOf(partition.Index), partition.State.LeaderEpoch, partition.State.ConfigurationIndex);
-        if (isDeleted) Log.ReplicaMovedAway(_logger, topic.Name, partition.Index);
+        if (isDeleted) PartitionApplierLog.ReplicaMovedAway(_logger, topic.Name, partition.Index);
         return isDeleted;
     }
 
@@ -290,7 +290,7 @@ internal sealed class PartitionApplier
             Try(topic, partition.Index, () =>
             {
                 Open(image, topic, partition);
-                if (!DeleteExcluded(topic, partition)) Log.ReplicaKept(_logger, topic.Name, partition.Index);
+                if (!DeleteExcluded(topic, partition)) PartitionApplierLog.ReplicaKept(_logger, topic.Name, partition.Index);
             });
         }
     }
@@ -340,7 +340,7 @@ internal sealed class PartitionApplier
         try
         {
             open();
-            if (Unopened.Remove(topic.GroupOf(partition.Index))) Log.PartitionOpenedAtLast(_logger, topic.Name, partition.Index);
+            if (Unopened.Remove(topic.GroupOf(partition.Index))) PartitionApplierLog.PartitionOpenedAtLast(_logger, topic.Name, partition.Index);
         }
 #pragma warning disable CA1031 // One partition that cannot be opened must not keep the others, or later images, from being applied.
         catch (Exception e)
@@ -348,7 +348,7 @@ internal sealed class PartitionApplier
         {
             var reason = (e is StorageFailedException ? e.InnerException ?? e : e).Message;
             var backoff = Unopened.Add(new UnopenedPartition(topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index), reason));
-            Log.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
+            PartitionApplierLog.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
         }
     }
 
@@ -494,7 +494,7 @@ internal sealed class PartitionApplier
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Log.PartitionNotApplied(_logger, topic.Name, partition, e);
+            PartitionApplierLog.PartitionNotApplied(_logger, topic.Name, partition, e);
         }
     }
 }

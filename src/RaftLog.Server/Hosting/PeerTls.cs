@@ -73,7 +73,7 @@ internal sealed class PeerTls : IDisposable
     private string? ProblemWith(string peer, TrustedAuthorities authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         var problem = authorities.ValidateRemote(certificate, chain, errors);
-        if (problem is not null) Log.PeerCertificateRefused(_logger, peer, problem);
+        if (problem is not null) TlsLog.PeerCertificateRefused(_logger, peer, problem);
         return problem;
     }
 }

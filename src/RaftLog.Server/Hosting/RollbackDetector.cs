@@ -39,7 +39,7 @@ internal sealed class RollbackDetector(DirectoryGeneration generation, string lo
         host.Rollback.MayHaveLostReplicas = generation.MayHaveLostReplicas;
         if (generation.RollbackEvidence is { } reason) await MarkReplicasSuspectAsync(reason);
         await Task.Run(() => generation.Increment());
-        if (!generation.CanDetectCopies) Log.CopiesLookAlike(logger, location);
+        if (!generation.CanDetectCopies) NodeLog.CopiesLookAlike(logger, location);
     }
 
     /// <summary>Ends rollback handling, once all partitions assigned to this broker are open.</summary>
@@ -98,7 +98,7 @@ internal sealed class RollbackDetector(DirectoryGeneration generation, string lo
 
     private async Task MarkReplicasSuspectAsync(string reason)
     {
-        Log.DirectoryWentBack(logger, location, reason, _host!.ListReplicas().Count());
+        NodeLog.DirectoryWentBack(logger, location, reason, _host!.ListReplicas().Count());
         await _host.Rollback.MarkAllSuspectAsync();
         _isMarkedSuspect = true;
     }

@@ -110,11 +110,11 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var advertised = _options.Listeners.Select((listener, i) => AdvertisedOf(listener, bound[i])).ToList();
         for (var i = 0; i < advertised.Count; i++)
         {
-            if (_tls[i]?.MatchesHostname(advertised[i].Host) == false) Log.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
+            if (_tls[i]?.MatchesHostname(advertised[i].Host) == false) ServerLog.CertificateForOthers(logger, advertised[i].Listener, advertised[i].Host, i);
         }
 
         var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
-        if (_peers is not null) Log.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
+        if (_peers is not null) ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
         return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { AdminAccess = _access, Api = _api };
     }
 
@@ -184,7 +184,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var address = (connection.RemoteEndPoint as IPEndPoint)?.Address ?? IPAddress.None;
         if (_adminConnections.Enter(address) is var (limit, allowed))
         {
-            Log.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, new($"network.{limit} is {allowed}."));
+            AdminApiLog.AdminHandshakeFailed(_loggers.CreateLogger("RaftLog.Server"), connection.RemoteEndPoint, new($"network.{limit} is {allowed}."));
             connection.Abort();
             return;
         }
@@ -222,7 +222,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         var address = connection.RemoteEndPoint as IPEndPoint ?? new(IPAddress.None, 0);
         if (_waitingConnections.Enter(address.Address) is var (limit, allowed))
         {
-            Connections.Log.ConnectionRefused(_loggers.CreateLogger("RaftLog.Server.Connections"), address, listener, limit, allowed);
+            ConnectionLog.ConnectionRefused(_loggers.CreateLogger("RaftLog.Server.Connections"), address, listener, limit, allowed);
             connection.Abort();
             return null;
         }

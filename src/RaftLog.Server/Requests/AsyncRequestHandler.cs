@@ -45,7 +45,7 @@ internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger)
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Respond(this, context, request);
         }
     }

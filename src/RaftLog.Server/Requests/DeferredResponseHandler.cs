@@ -34,7 +34,7 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
         catch (Exception e)
         {
             // The request's exception boundary; see RequestDispatcher.
-            Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Respond(this, context, request);
         }
     }
@@ -48,7 +48,7 @@ internal abstract class DeferredResponseHandler<TRequest, TResponse>(ILogger log
         catch (Exception e)
         {
             // Also an exception boundary: the response may be built long after the dispatcher has returned.
-            Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             context.RecordError(ErrorCode.UnknownServerError);
             return BuildErrorResponse(context, request, ErrorCode.UnknownServerError)!; // these APIs always have an error response
         }

@@ -153,7 +153,7 @@ internal static class RequestDispatcher
     private static void Fail(
         ConnectionServices services, IRequestHandler handler, RequestContext context, IWireMessage request, Exception exception)
     {
-        Requests.Log.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
+        RequestLog.RequestFailed(services.Logger, context.Api, context.Version, context.Client, exception);
         HandlerFailure.Respond(handler, context, request);
     }
 }

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.AdminApi;
 using RaftLog.Server.Connections;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Observability;
@@ -79,7 +80,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     /// <summary>Logs and audits a TLS handshake that failed because of the client's certificate.</summary>
     internal void CertificateRejected(EndPoint? address, ProtocolViolation reason)
     {
-        Hosting.Log.AdminHandshakeFailed(logger, address, reason);
+        AdminApiLog.AdminHandshakeFailed(logger, address, reason);
         _users?.Authentication.Audit?.CertificateRejected(new ClientIdentity(Listener, address as IPEndPoint ?? new(IPAddress.None, 0)));
     }
 
@@ -109,7 +110,7 @@ internal sealed class AdminAccess(ScraperToken? token, IClientTls? tls, TimeProv
     {
         if (token?.Matches(presented) == true) return Credential.Token;
         const string Reason = "its token does not match admin.tokenFile";
-        Logins.Log.LoginFailed(logger, client, "", Listener, Reason);
+        AuthenticationLog.LoginFailed(logger, client, "", Listener, Reason);
         _users?.Authentication.Audit?.AuthenticationFailed(client, null, Reason);
         return Credential.Invalid;
     }

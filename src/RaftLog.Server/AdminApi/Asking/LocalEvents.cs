@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Hosting.Control;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.AdminApi.Asking;
@@ -40,7 +41,7 @@ internal sealed class LocalEvents(IClusterMetadata cluster, RecentHistory histor
         var clusterEvent = new ClusterEvent(
             $"{self}-{history.StartedAtMs}-{brokerEvent.Number}", brokerEvent.TimeMs, self, SeverityOf(brokerEvent.Level), brokerEvent.Kind, brokerEvent.Text, brokerEvent.Topic,
             Partition: null, brokerEvent.ConsumerGroup);
-        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == Hosting.Log.FenceChangedId ? clusterEvent : null;
+        if (brokerEvent.Election is not var (group, term)) return _readsLog || brokerEvent.EventId == ControllerLog.FenceChangedId ? clusterEvent : null;
         if (group == RaftGroupId.ClusterMetadata) return clusterEvent with { Message = $"Broker {self} is the controller in term {term.Value}." };
         return cluster.Image.TryGetTopic(group.TopicId, out var topic) && caller.CanDescribeTopic(topic.Name)
             ? clusterEvent with { Message = $"Broker {self} leads {topic.Name}/{group.Partition} in term {term.Value}.", Topic = topic.Name, Partition = group.Partition }

@@ -5,6 +5,7 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Server.AdminApi.Asking;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.ConsumerGroups;
 using RaftLog.Server.Handlers;
 using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
@@ -122,7 +123,7 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     private List<MemberChange> MemberChanges(string group) =>
     [
         .. metrics.History.List()
-            .Where(each => each.EventId is ConsumerGroups.Log.MemberJoinedId or ConsumerGroups.Log.MemberLeftId && each.ConsumerGroup == group)
+            .Where(each => each.EventId is GroupLog.MemberJoinedId or GroupLog.MemberLeftId && each.ConsumerGroup == group)
             .OrderBy(static each => each.Number)
             .TakeLast(ItemsMax)
             .Select(static each => new MemberChange(DateTimeOffset.FromUnixTimeMilliseconds(each.TimeMs), each.Text)),

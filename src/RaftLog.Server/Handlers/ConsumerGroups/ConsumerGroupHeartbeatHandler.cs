@@ -71,14 +71,14 @@ internal sealed class ConsumerGroupHeartbeatHandler(
             var allowed = lookup.Candidates.Where(name => authorizer.AllowsTopic(context, AclOperation.Describe, name, OnDenial.Omit));
             var result = await patterns.MatchAsync(lookup.Pattern, allowed);
             if (result is { Problem: { } problem } && request.SubscribedTopicRegex is null)
-                Server.ConsumerGroups.Log.StoredPatternRejected(logger, LoggedId.Of(request.GroupId), problem);
+                GroupLog.StoredPatternRejected(logger, LoggedId.Of(request.GroupId), problem);
             if (!context.IsCompleted) new HeartbeatCall(this, context, request, lookup with { Result = result }).Post();
         }
 #pragma warning disable CA1031 // This runs outside RequestDispatcher, so any exception has to become an error response here.
         catch (Exception e)
 #pragma warning restore CA1031
         {
-            Requests.Log.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
             HandlerFailure.Respond(this, context, request);
         }
     }

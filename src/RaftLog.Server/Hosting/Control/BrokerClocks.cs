@@ -51,7 +51,7 @@ internal sealed class BrokerClocks(TimeProvider time, TimeSpan sessionTimeout, I
         _skewedSince ??= time.GetTimestamp();
         if (_isLogged || time.GetElapsedTime(_skewedSince.Value) < sessionTimeout) return;
         _isLogged = true;
-        Log.ClocksDiffer(logger, found.First.Broker.Value, found.Last.Broker.Value, (long)(found.First.Ahead - found.Last.Ahead).TotalSeconds);
+        ControllerLog.ClocksDiffer(logger, found.First.Broker.Value, found.Last.Broker.Value, (long)(found.First.Ahead - found.Last.Ahead).TotalSeconds);
     }
 
     private ((NodeId Broker, TimeSpan Ahead) First, (NodeId Broker, TimeSpan Ahead) Last)? Extremes()

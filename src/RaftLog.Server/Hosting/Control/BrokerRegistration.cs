@@ -93,7 +93,7 @@ internal sealed class BrokerRegistration(
             catch (MetadataUnavailableException e)
             {
                 // Do not warn about an ordinary failover, which is shorter than the session timeout.
-                if (TimeSinceResponse >= options.Timeout) Log.NoController(logger, e.Error);
+                if (TimeSinceResponse >= options.Timeout) ControllerLog.NoController(logger, e.Error);
                 await BackoffAsync(cancellationToken);
             }
             catch (OperationCanceledException)
@@ -107,7 +107,7 @@ internal sealed class BrokerRegistration(
     {
         var result = await TryRegisterAsync(cancellationToken);
         if (result.Succeeded) return;
-        Log.RegistrationRefused(logger, result.Error, result.Message ?? "");
+        ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
     }
 
     private async Task<MetadataResult> TryRegisterAsync(CancellationToken cancellationToken)
@@ -119,12 +119,12 @@ internal sealed class BrokerRegistration(
             Volatile.Write(ref _lastResponse, time.GetTimestamp());
             var result = ResultCodec.Decode(response.Response);
             if (result.Succeeded) RegisteredAt = response.Index;
-            if (result.Error == ErrorCode.DuplicateBrokerRegistration) Log.RegistrationRefused(logger, result.Error, result.Message ?? "");
+            if (result.Error == ErrorCode.DuplicateBrokerRegistration) ControllerLog.RegistrationRefused(logger, result.Error, result.Message ?? "");
             return result;
         }
         catch (MetadataUnavailableException e)
         {
-            Log.NoController(logger, e.Error);
+            ControllerLog.NoController(logger, e.Error);
             return new MetadataResult(ErrorCode.NotController, e.Message);
         }
     }

@@ -161,7 +161,7 @@ internal sealed class ControllerCalls(
         }
         catch (Exception e) when (e is PeerCallException or MalformedMessageException)
         {
-            Log.ControllerNotReached(logger, controller.Value, kind, e.Message);
+            ControllerLog.ControllerNotReached(logger, controller.Value, kind, e.Message);
             return null;
         }
     }

@@ -55,7 +55,7 @@ internal sealed class ControllerPeriodicTasks(
         {
             if (sessions.PendingFenceChange(broker) is not { } isFenced) continue;
             await decider.DecideAsync(m => m.DecideFenceBroker(broker.Id, isFenced), cancellationToken);
-            Log.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it missed heartbeats" : "unfenced");
+            ControllerLog.FenceChanged(logger, broker.Id.Value, isFenced ? "fenced: it missed heartbeats" : "unfenced");
         }
 
         if (image.FormatLevel == 0) return;
@@ -65,7 +65,7 @@ internal sealed class ControllerPeriodicTasks(
         // The group rejects a membership change until the previous change is committed.
         var members = await group.DescribeMembersAsync();
         if (MetadataMembership.NextChange(group.Status.Configuration, image, members, self) is not { } change) return;
-        if (await group.ChangeConfigurationAsync(change) == ProposeResult.Accepted) Log.MembersChange(logger, Describe(change));
+        if (await group.ChangeConfigurationAsync(change) == ProposeResult.Accepted) ControllerLog.MembersChange(logger, Describe(change));
     }
 
     /// <summary>Makes the brokers in <c>cluster.seeds</c> metadata voters once they have caught up.</summary>
@@ -74,7 +74,7 @@ internal sealed class ControllerPeriodicTasks(
         var promoted = MetadataMachine.FindAutoJoinVoters(image, seeds);
         if (promoted.IsEmpty) return;
         await decider.DecideAsync(m => m.DecideAutoJoinVoters(seeds), cancellationToken);
-        Log.SeedsSeated(logger, string.Join(", ", promoted));
+        ControllerLog.SeedsSeated(logger, string.Join(", ", promoted));
     }
 
     /// <summary>Assigns missing witnesses, to a limited number of partitions per round (ADR 0012).</summary>

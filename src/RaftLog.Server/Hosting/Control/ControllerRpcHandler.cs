@@ -89,7 +89,7 @@ internal sealed class ControllerRpcHandler(
                 wasFormed = m.Image.FormatLevel > 0;
                 return m.DecideForm(voters);
             }, cancellationToken);
-            if (!wasFormed) Log.Formed(logger, clusterId, string.Join(", ", voters));
+            if (!wasFormed) ControllerLog.Formed(logger, clusterId, string.Join(", ", voters));
         }
 
         BeginSessionsIfLeader();
@@ -102,9 +102,9 @@ internal sealed class ControllerRpcHandler(
         var before = state.Committed.FormatLevel;
         var result = await decider.DecideAsync(m => m.DecideRegisterBroker(broker with { IsFenced = StartsFenced(m.Image, broker) }), cancellationToken);
         if (!result.Succeeded) return ResultCodec.Encode(result);
-        if (state.Committed.FormatLevel is var level && level > before) Log.FormatLevelRaised(logger, level);
+        if (state.Committed.FormatLevel is var level && level > before) ControllerLog.FormatLevelRaised(logger, level);
         sessions?.Registered(broker.Id, incarnation, state.CommittedIndex);
-        Log.BrokerRegistered(logger, broker.Id.Value, broker.NodeUuid.ToKafkaString());
+        ControllerLog.BrokerRegistered(logger, broker.Id.Value, broker.NodeUuid.ToKafkaString());
         return ResultCodec.Encode(result);
     }
 
@@ -124,7 +124,7 @@ internal sealed class ControllerRpcHandler(
         if (sessions.PendingFenceChange(broker!) is { } isFenced)
         {
             await decider.DecideAsync(m => m.DecideFenceBroker(from.Node, isFenced), cancellationToken);
-            Log.FenceChanged(logger, from.Node.Value, isFenced ? "fenced: it is stopping" : "unfenced");
+            ControllerLog.FenceChanged(logger, from.Node.Value, isFenced ? "fenced: it is stopping" : "unfenced");
             return new[] { (byte)(isFenced ? BrokerHeartbeatStatus.Fenced : BrokerHeartbeatStatus.Active) };
         }
 

@@ -149,7 +149,7 @@ internal sealed class LeaderReports : IDisposable
             }
 
             // A single row is rejected when another leader has already reported. Drop it; the new leader sends its own reports.
-            if (!result.Succeeded) Log.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
+            if (!result.Succeeded) ControllerLog.ReportRefused(_logger, batch[0].Group, result.Message ?? result.Error.ToString());
             foreach (var report in batch) _pending.Remove(report.Group);
         }
 

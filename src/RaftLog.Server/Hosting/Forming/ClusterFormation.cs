@@ -68,7 +68,7 @@ internal sealed class ClusterFormation
                     return done.Formation;
                 case BootstrapStep.Persist persist:
                     Persist(persist.Formation);
-                    Log.FormationKept(_logger, persist.Formation.ClusterId, string.Join(", ", persist.Formation.Voters.Select(v => v.Node)), persist.Formation.IsComplete);
+                    BootstrapLog.FormationKept(_logger, persist.Formation.ClusterId, string.Join(", ", persist.Formation.Voters.Select(v => v.Node)), persist.Formation.IsComplete);
                     interval = PollInterval;
                     break;
                 case BootstrapStep.Wait wait:
@@ -126,7 +126,7 @@ internal sealed class ClusterFormation
 
     /// <summary>Logs the reason for waiting. <see cref="Observability.RateLimitedLogger"/> suppresses repeats.</summary>
     private void LogWaiting(string missing, List<string> failures) =>
-        Log.WaitingForSeeds(_logger, missing, failures.Count == 0 ? "" : $" [{string.Join(", ", failures)}]");
+        BootstrapLog.WaitingForSeeds(_logger, missing, failures.Count == 0 ? "" : $" [{string.Join(", ", failures)}]");
 
     private sealed record SeedPollResult(Dictionary<NodeId, SeedDescription> Responses, List<string> Failures);
 }

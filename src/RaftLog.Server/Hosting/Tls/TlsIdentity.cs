@@ -73,7 +73,7 @@ internal sealed class TlsIdentity : IDisposable
             }
             catch (TlsFileException e)
             {
-                if (_problem != e.Message) Log.CertificateNotRenewed(_logger, _files.Audience, e.Message);
+                if (_problem != e.Message) TlsLog.CertificateNotRenewed(_logger, _files.Audience, e.Message);
                 _problem = e.Message;
             }
 
@@ -87,7 +87,7 @@ internal sealed class TlsIdentity : IDisposable
         Volatile.Write(ref _credentials, renewed);
         _digest = digest;
         _reportExpiry(_files.Section, renewed.Expiry);
-        Log.CertificateRenewed(_logger, _files.Audience, renewed.Local.TargetCertificate.Subject, renewed.Local.TargetCertificate.NotAfter);
+        TlsLog.CertificateRenewed(_logger, _files.Audience, renewed.Local.TargetCertificate.Subject, renewed.Local.TargetCertificate.NotAfter);
     }
 
     private void Check()
@@ -99,7 +99,7 @@ internal sealed class TlsIdentity : IDisposable
         catch (Exception e)
         {
             // An unhandled exception on a timer thread would crash the process.
-            Log.EscapedException(_logger, "checking certificates", e);
+            NodeLog.EscapedException(_logger, "checking certificates", e);
         }
     }
 
@@ -110,8 +110,8 @@ internal sealed class TlsIdentity : IDisposable
         var start = new DateTimeOffset(credentials.Local.TargetCertificate.NotBefore);
         if ((left > WarningTime && start <= now) || now - _warnedAt < WarningInterval) return;
         _warnedAt = now;
-        if (start > now) Log.CertificateTooEarly(_logger, credentials.Local.TargetCertificate.Subject, _files.Section, start.UtcDateTime, now.UtcDateTime, _files.Audience);
-        else if (left > TimeSpan.Zero) Log.CertificateExpires(_logger, credentials.FirstToExpire.Subject, _files.Section, (int)left.TotalDays, _files.Audience);
-        else Log.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Audience);
+        if (start > now) TlsLog.CertificateTooEarly(_logger, credentials.Local.TargetCertificate.Subject, _files.Section, start.UtcDateTime, now.UtcDateTime, _files.Audience);
+        else if (left > TimeSpan.Zero) TlsLog.CertificateExpires(_logger, credentials.FirstToExpire.Subject, _files.Section, (int)left.TotalDays, _files.Audience);
+        else TlsLog.CertificateExpired(_logger, credentials.FirstToExpire.Subject, _files.Section, _files.Audience);
     }
 }

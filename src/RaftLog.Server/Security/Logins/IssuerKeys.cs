@@ -69,8 +69,8 @@ internal sealed class IssuerKeys : IDisposable
         {
             // On any failure, keep the known keys and retry at the next refresh.
             if (_stopping.IsCancellationRequested || _problem == e.Message) return;
-            if (Current.Count == 0) Log.KeysMissing(_logger, _source.Name, e.Message);
-            else if (_problem is null) Log.KeysNotRenewed(_logger, _source.Name, e.Message);
+            if (Current.Count == 0) AuthenticationLog.KeysMissing(_logger, _source.Name, e.Message);
+            else if (_problem is null) AuthenticationLog.KeysNotRenewed(_logger, _source.Name, e.Message);
             _problem = e.Message;
         }
     }
@@ -85,7 +85,7 @@ internal sealed class IssuerKeys : IDisposable
         if (keys.Length == 0 && !mayBeEmpty) throw new ArgumentException("the JWK set has no public signing keys");
         Volatile.Write(ref _keys, keys);
         _text = text;
-        Log.KeysRead(_logger, Current.Count, _source.Name);
+        AuthenticationLog.KeysRead(_logger, Current.Count, _source.Name);
     }
 
     private static SecurityKey[] Parse(string text)

@@ -133,7 +133,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         _state = State.Done;
         _isAuthenticated = true;
         Succeeded?.Invoke();
-        Log.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
+        AuthenticationLog.LoggedIn(services.Logger, client, client.Principal, client.Listener, _mechanism);
         services.Audit?.Authenticated(client, _mechanism);
     }
 
@@ -151,7 +151,7 @@ internal sealed class SaslAuthenticator(AuthenticationServices services, SaslLis
         if (_hasFailed) return;
         _hasFailed = true;
         var user = failure.User is { } name ? $" as '{name}'" : "";
-        Log.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
+        AuthenticationLog.LoginFailed(services.Logger, client, user, client.Listener, failure.Reason);
         services.Audit?.AuthenticationFailed(client, failure.User, failure.Reason);
     }
 

@@ -51,7 +51,7 @@ internal sealed class ScraperToken
             }
             catch (BrokerStartException e)
             {
-                if (_problem != e.Message) Log.TokenNotRenewed(_logger, e.Message);
+                if (_problem != e.Message) AuthenticationLog.TokenNotRenewed(_logger, e.Message);
                 _problem = e.Message;
             }
 

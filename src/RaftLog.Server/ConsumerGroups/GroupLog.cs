@@ -6,7 +6,7 @@ namespace RaftLog.Server.ConsumerGroups;
 /// <remarks>
 /// Generations are <c>long</c> because log rate limiting treats an <c>int</c> as an identifier, so each generation would count as a distinct message.
 /// </remarks>
-internal static partial class Log
+internal static partial class GroupLog
 {
     /// <summary>The event id for a member joining a group.</summary>
     internal const int MemberJoinedId = 4206;

@@ -4,7 +4,7 @@ using RaftLog.Server.Connections;
 namespace RaftLog.Server.Security.Logins;
 
 /// <summary>Log messages about authentication; event ids 5012, 5013 and 5100-5149.</summary>
-internal static partial class Log
+internal static partial class AuthenticationLog
 {
     [LoggerMessage(5012, LogLevel.Debug, "Authenticated {Client} as {Principal} on listener {Listener} with {Mechanism}.")]
     internal static partial void LoggedIn(ILogger logger, ClientIdentity client, string principal, string listener, string mechanism);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace RaftLog.Server.Connections;
 
 /// <summary>Log lines of the connection layer; event ids 5000-5099.</summary>
-internal static partial class Log
+internal static partial class ConnectionLog
 {
     [LoggerMessage(5000, LogLevel.Debug, "{Address} connected to listener {Listener}.")]
     internal static partial void ConnectionOpened(ILogger logger, IPEndPoint address, string listener);
