@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Hosting;
 using RaftLog.Server.Hosting.Control;
 using RaftLog.Server.Requests;
 using RaftLog.Storage.Disks;
@@ -49,4 +50,6 @@ public sealed class BrokerDependencies
 
     /// <summary>Opens the disk rooted at an absolute path. Null selects the real filesystem. Not called for an in-memory broker.</summary>
     public Func<string, IDisk>? OpenDisk { get; init; }
+
+    internal NodeDependencies ForNode() => new(Calendar, OpenPeerNetwork, Sessions, FormatLevelMax, BootId, OwnsProcess, DiskThreads, OpenDisk);
 }

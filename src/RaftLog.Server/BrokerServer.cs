@@ -150,10 +150,10 @@ public sealed class BrokerServer : IAsyncDisposable
         var health = new BrokerHealth();
         var limits = ResourceLimits.Detect(options, dependencies?.BrokersInProcess ?? 1);
         var listensToPeers = !PeerListener.IsStandalone(options) && dependencies?.OpenPeerNetwork is null;
-        var endpointsTask = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers), CancellationToken.None);
+        var endpointsTask = Task.Run(() => new UnboundEndpoints(options, limits, listensToPeers, metrics, health, time, loggers) { RequestFaults = dependencies?.RequestFaults }, CancellationToken.None);
         try
         {
-            var node = StartError.Wrap(() => BrokerNode.Open(options, limits, dependencies ?? new BrokerDependencies(), metrics, time, loggers));
+            var node = StartError.Wrap(() => BrokerNode.Open(options, limits, (dependencies ?? new BrokerDependencies()).ForNode(), metrics, time, loggers));
             return await StartAsync(node, endpointsTask, metrics, health, loggers, cancellationToken);
         }
         catch

@@ -1,7 +1,7 @@
 namespace RaftLog.Server;
 
 /// <summary>
-/// Fails <see cref="BrokerServer.Completion"/> when the cluster's metadata was recovered from another broker's data directory (ADR 0030). The host stops
+/// Fails <c>BrokerServer.Completion</c> when the cluster's metadata was recovered from another broker's data directory (ADR 0030). The host stops
 /// this broker and starts it again; the broker then rejoins by itself.
 /// </summary>
 public sealed class MetadataSupersededException()

@@ -9,7 +9,6 @@ using RaftLog.Server.Hosting.Forming;
 using RaftLog.Server.Hosting.Recovery;
 using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Requests;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
@@ -29,7 +28,7 @@ internal sealed class BrokerNode
     private readonly SessionOptions _sessions;
 
     private BrokerNode(
-        BrokerOptions options, ResourceLimits limits, BrokerStorage storage, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options, ResourceLimits limits, BrokerStorage storage, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
         (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
         Logger = loggers.CreateLogger("RaftLog.Server");
@@ -39,7 +38,6 @@ internal sealed class BrokerNode
         _sessions = dependencies.Sessions ?? new SessionOptions();
         FormatLevelMax = dependencies.FormatLevelMax;
         OwnsProcess = dependencies.OwnsProcess;
-        RequestFaults = dependencies.RequestFaults;
         var directory = storage.Directory;
         var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
         Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
@@ -90,7 +88,7 @@ internal sealed class BrokerNode
 
     internal ResourceLimits Limits { get; }
 
-    /// <inheritdoc cref="BrokerDependencies.OwnsProcess"/>
+    /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
     internal bool OwnsProcess { get; }
 
     /// <summary>This broker's identity, with the cluster id known at startup.</summary>
@@ -129,9 +127,6 @@ internal sealed class BrokerNode
     /// <summary>Dispatches incoming inter-broker RPCs.</summary>
     internal PeerCallDispatcher Calls { get; } = new();
 
-    /// <summary>Injected request faults; null except in client tests.</summary>
-    internal IRequestFaults? RequestFaults { get; }
-
     /// <summary>The newest format level that this broker can run.</summary>
     internal int FormatLevelMax { get; }
 
@@ -152,7 +147,7 @@ internal sealed class BrokerNode
 
     /// <summary>Opens the data directory. Blocks.</summary>
     internal static BrokerNode Open(
-        BrokerOptions options, ResourceLimits limits, BrokerDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+        BrokerOptions options, ResourceLimits limits, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
     {
         var logger = loggers.CreateLogger("RaftLog.Server");
         var administrator = AuthenticationChecks.ReadAdministrator(options);

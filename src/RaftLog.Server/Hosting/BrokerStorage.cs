@@ -47,7 +47,7 @@ internal sealed class BrokerStorage : IDisposable
     /// <exception cref="DataDirectoryException">The directory is unusable. The message gives the cause and the fix.</exception>
     /// <exception cref="StateJournalCorruptException">The journal is corrupt. The message gives the fix.</exception>
     internal static BrokerStorage Open(
-        BrokerOptions options, FileBudget files, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, BrokerDependencies dependencies)
+        BrokerOptions options, FileBudget files, string version, BrokerMetrics metrics, TimeProvider time, ILogger logger, NodeDependencies dependencies)
     {
         var location = PathOf(options.Node);
         IDisk disk = options.Node.IsInMemory

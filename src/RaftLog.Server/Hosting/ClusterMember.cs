@@ -23,9 +23,6 @@ internal sealed class ClusterMember : IAsyncDisposable
     /// <summary>The timeout for a standalone broker to elect itself. This normally takes milliseconds.</summary>
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The folder of the metadata log in a data directory.</summary>
-    internal const string MetadataDirectory = "__cluster_metadata-0";
-
     private readonly BrokerNode _node;
     private readonly PartitionApplier _applier;
     private readonly StateMachineReplica _group;
@@ -53,7 +50,7 @@ internal sealed class ClusterMember : IAsyncDisposable
         _applier = new PartitionApplier(node.Host, configs, new ReplicaIdentity(self.Node, self.NodeUuid), node.Time, _logger) { KeyMapBytesMax = node.Limits.Memory.KeyMapBytes };
         _state.Advanced += _applier.Post;
         Member[] voters = [.. formation.Voters.Select(static v => new Member(v.Node, v.NodeUuid))];
-        _group = node.Host.OpenStateMachine(RaftGroupId.ClusterMetadata, MetadataDirectory, voters, _state, new StateMachineReplicaSettings());
+        _group = node.Host.OpenStateMachine(RaftGroupId.ClusterMetadata, MetadataState.LogDirectory, voters, _state, new StateMachineReplicaSettings());
         node.Recovery.Watch(_group, _state);
         var decider = new MetadataDecider(_state, _group, node.Payloads, _logger);
         var calls = new ControllerCalls(self, _group, node.Calls, node.PeerCalls, node.Peers, node.Time, _logger) { BeforeRegistering = node.Recovery.CompareAsync };
@@ -175,7 +172,7 @@ internal sealed class ClusterMember : IAsyncDisposable
             var isNewer = _group.Corruption is { Kind: CorruptionKind.UnsupportedFormat };
             var remedy = isNewer ? " A newer RaftLog release wrote the metadata: start that release." : _node.IsStandalone ? "" : " The other brokers still have the metadata: move the data directory away, and this broker rejoins empty and replicates from them.";
             throw new BrokerStartException(
-                $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);
+                $"The cluster's metadata in {BrokerStorage.PathOf(_node.Options.Node)}/{MetadataState.LogDirectory} cannot be used: {e.Message} See the log above.{remedy}", e);
         }
     }
 

@@ -20,6 +20,7 @@ using RaftLog.Server.Handlers;
 using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Quotas;
+using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Access;
 using RaftLog.Server.Security.Audit;
@@ -67,6 +68,9 @@ internal sealed class Endpoints : IAsyncDisposable
 
     /// <summary>The admin API.</summary>
     internal required ApiEndpoint Api { get; init; }
+
+    /// <summary>Faults to inject into client requests, or null for none.</summary>
+    internal IRequestFaults? RequestFaults { get; init; }
 
     /// <summary>The supported Kafka APIs; empty before <see cref="Serve"/>.</summary>
     internal IReadOnlyCollection<ApiKey> ApiKeys => _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
@@ -215,7 +219,7 @@ internal sealed class Endpoints : IAsyncDisposable
         var logger = loggers.CreateLogger("RaftLog.Server.Connections");
         var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
         {
-            Faults = node.RequestFaults,
+            Faults = RequestFaults,
             Authentication = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
             Audit = audit,
         };

@@ -11,6 +11,9 @@ namespace RaftLog.Server.Hosting;
 /// </summary>
 internal sealed class MetadataState(MetadataMachine machine) : IReplicatedState
 {
+    /// <summary>The folder of the metadata log in a data directory.</summary>
+    internal const string LogDirectory = "__cluster_metadata-0";
+
     private readonly Queue<(LogIndex Index, MetadataImage Image)> _uncommitted = new();
     private readonly Lock _waitersLock = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _waiters = new();

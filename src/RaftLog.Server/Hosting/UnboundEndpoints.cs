@@ -18,6 +18,7 @@ using RaftLog.Server.Configuration;
 using RaftLog.Server.Connections;
 using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
+using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Logins;
 
@@ -93,6 +94,9 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
         foreach (var listener in options.Listeners) metrics.Connections.Listening(listener.Name);
     }
 
+    /// <summary>Faults to inject into client requests, or null for none.</summary>
+    internal IRequestFaults? RequestFaults { get; init; }
+
     /// <summary>Binds every address and transfers ownership of the server to the result.</summary>
     /// <param name="network">The peer network; null for a standalone broker.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -115,7 +119,7 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
 
         var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
         if (_peers is not null) ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
-        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { AdminAccess = _access, Api = _api };
+        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { RequestFaults = RequestFaults, AdminAccess = _access, Api = _api };
     }
 
     /// <inheritdoc/>

@@ -26,7 +26,7 @@ internal static class MetadataRecovery
     /// <exception cref="DiskException">A file cannot be read.</exception>
     internal static MetadataCopy Inspect(IDisk disk, string location)
     {
-        using var directory = DataDirectory.OpenExisting(ScratchCopy.Of(disk, ClusterMember.MetadataDirectory), location);
+        using var directory = DataDirectory.OpenExisting(ScratchCopy.Of(disk, MetadataState.LogDirectory), location);
         using var replica = Open(directory);
         return Describe(directory, replica, location);
     }
@@ -51,7 +51,7 @@ internal static class MetadataRecovery
         return term;
     }
 
-    private static OfflineReplica Open(DataDirectory directory) => new(directory, RaftGroupId.ClusterMetadata, ClusterMember.MetadataDirectory);
+    private static OfflineReplica Open(DataDirectory directory) => new(directory, RaftGroupId.ClusterMetadata, MetadataState.LogDirectory);
 
     private static MetadataCopy Describe(DataDirectory directory, OfflineReplica replica, string location)
     {

@@ -216,7 +216,7 @@ internal sealed class MetadataRecoveryDetector : IAsyncDisposable
         // deleted returns as a suspect replica.
         _storage.Generation.Increment(wasRolledBack: true);
         _node.Host.Rollback.MayHaveLostReplicas = true;
-        _node.Host.UncleanRecovery.QuarantineStateMachine(RaftGroupId.ClusterMetadata, ClusterMember.MetadataDirectory, term);
+        _node.Host.UncleanRecovery.QuarantineStateMachine(RaftGroupId.ClusterMetadata, MetadataState.LogDirectory, term);
         RecoveryLog.Quarantined(_node.Logger);
     }
 }
