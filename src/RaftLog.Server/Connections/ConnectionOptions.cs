@@ -24,7 +24,7 @@ internal sealed record ConnectionOptions
     /// </summary>
     public long UnsentBytesTotalMax { get; init; } = 256L << 20;
 
-    /// <summary>The broker-wide hard limit on unsent response bytes. Above it, memory is <see cref="Requests.MemoryPressure.Exhausted"/>.</summary>
+    /// <summary>The broker-wide hard limit on unsent response bytes. Above it, memory is <c>MemoryPressure.Exhausted</c>.</summary>
     public long UnsentBytesHardMax { get; init; } = 512L << 20;
 
     /// <summary>See <see cref="Net.SocketBuffers.SendBytesMax"/>.</summary>

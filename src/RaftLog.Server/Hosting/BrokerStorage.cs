@@ -70,7 +70,7 @@ internal sealed class BrokerStorage : IDisposable
             };
             var journal = StateJournal.Open(directory, flusher);
             var checkpoint = RecoveryCheckpoint.Load(disk);
-            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) => NodeLog.EscapedException(logger, job.GetType().Name, e));
+            var io = new IoWorkers(dependencies.DiskThreads ?? IoWorkers.DefaultThreads, onEscapedException: (job, e) => BackgroundWorkLog.EscapedException(logger, job.GetType().Name, e));
             metrics.Resources.WatchDiskReserve(() => directory.Reserve.Bytes);
 
             // A host-supplied disk may be in memory, where a reserve would only waste memory.

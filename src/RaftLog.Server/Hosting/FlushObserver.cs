@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Server.Observability;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Hosting;
@@ -8,5 +9,5 @@ internal sealed class FlushObserver(ILogger logger) : IFlushObserver
 {
     /// <inheritdoc/>
     public void OnEscapedException(IFlushable flushable, Exception exception) =>
-        NodeLog.EscapedException(logger, "flush", exception);
+        BackgroundWorkLog.EscapedException(logger, "flush", exception);
 }

@@ -8,9 +8,6 @@ internal static partial class NodeLog
     [LoggerMessage(4002, LogLevel.Information, "Opened {Partitions} partitions in {Milliseconds} ms")]
     internal static partial void Recovered(ILogger logger, int partitions, long milliseconds);
 
-    [LoggerMessage(4006, LogLevel.Error, "Background work ({Work}) failed unexpectedly; the broker keeps running. This is a bug in RaftLog: please report it")]
-    internal static partial void EscapedException(ILogger logger, string work, Exception exception);
-
     [LoggerMessage(4020, LogLevel.Warning, "Controlled shutdown could not notify the controller, which fences this broker after the session timeout: {Reason}")]
     internal static partial void LeftUnsaid(ILogger logger, string reason);
 

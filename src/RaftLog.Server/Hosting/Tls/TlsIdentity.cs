@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting.Tls;
 
@@ -99,7 +100,7 @@ internal sealed class TlsIdentity : IDisposable
         catch (Exception e)
         {
             // An unhandled exception on a timer thread would crash the process.
-            NodeLog.EscapedException(_logger, "checking certificates", e);
+            BackgroundWorkLog.EscapedException(_logger, "checking certificates", e);
         }
     }
 
