@@ -8,8 +8,8 @@ using RaftLog.Cli.Explaining;
 using RaftLog.Cli.Groups;
 using RaftLog.Cli.Profiles;
 using RaftLog.Cli.Quotas;
+using RaftLog.Cli.Records;
 using RaftLog.Cli.Topics;
-using RaftLog.Cli.Traffic;
 using RaftLog.Cli.Transactions;
 using RaftLog.Cli.Users;
 

@@ -1,8 +1,8 @@
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Client.Producing;
+using RaftLog.Client.Producing.Transactions;
 using RaftLog.Client.Reading;
-using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client;
 

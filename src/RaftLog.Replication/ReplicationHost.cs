@@ -1,17 +1,15 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Peers;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication;
 

@@ -1,7 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
-using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication;

@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication;
 

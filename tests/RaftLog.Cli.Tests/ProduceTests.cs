@@ -1,5 +1,5 @@
 using System.Text;
-using RaftLog.Cli.Traffic;
+using RaftLog.Cli.Records;
 
 namespace RaftLog.Cli.Tests;
 

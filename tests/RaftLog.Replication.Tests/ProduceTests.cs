@@ -1,5 +1,6 @@
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 

@@ -1,4 +1,5 @@
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 

@@ -14,6 +14,7 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;
 using RaftLog.Server.ConsumerGroups;

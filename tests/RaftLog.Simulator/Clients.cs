@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Simulator;
 

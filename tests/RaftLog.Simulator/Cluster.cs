@@ -1,5 +1,5 @@
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 using RaftLog.Simulator.Outages;
 using RaftLog.Storage.Node;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using RaftLog.Cli.Traffic;
+using RaftLog.Cli.Records;
 using RaftLog.Records;
 using RaftLog.Storage.Inspection;
 

@@ -1,6 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
-using RaftLog.Cli.Profiles;
+using RaftLog.Cli.Framework.Connections;
 
 namespace RaftLog.Cli.Completion;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using RaftLog.Cli.Framework;
 using RaftLog.Cli.Topics;
 
 namespace RaftLog.Cli.Groups;

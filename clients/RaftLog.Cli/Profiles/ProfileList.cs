@@ -1,3 +1,5 @@
+using RaftLog.Cli.Framework.Connections;
+
 namespace RaftLog.Cli.Profiles;
 
 /// <summary><c>raftlog profile list</c></summary>

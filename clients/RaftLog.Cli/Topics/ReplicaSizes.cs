@@ -1,3 +1,5 @@
+using RaftLog.Cli.Framework;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary>Partition sizes on the brokers' disks. They are unknown if the user is not authorized to describe the cluster.</summary>

@@ -1,3 +1,5 @@
+using RaftLog.Cli.Framework;
+
 namespace RaftLog.Cli.Topics;
 
 /// <summary><c>raftlog topic describe</c></summary>

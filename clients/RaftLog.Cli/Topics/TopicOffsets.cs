@@ -1,3 +1,4 @@
+using RaftLog.Cli.Framework;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Cli.Topics;

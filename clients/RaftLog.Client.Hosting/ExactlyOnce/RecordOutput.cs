@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RaftLog.Client.Producing;
-using RaftLog.Client.Telemetry;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.ExactlyOnce;

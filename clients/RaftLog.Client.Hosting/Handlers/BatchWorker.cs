@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.DependencyInjection;
-using RaftLog.Client.Producing;
 using RawRecord = RaftLog.Client.ConsumedRecord<byte[], byte[]>;
 
 namespace RaftLog.Client.Hosting.Handlers;

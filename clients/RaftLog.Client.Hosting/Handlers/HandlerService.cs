@@ -2,9 +2,9 @@ using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
-using RaftLog.Client.Telemetry;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Hosting.Handlers;

@@ -1,10 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RaftLog.Client.Consuming;
 using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Reading;
-using RaftLog.Client.Serialization;
-using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Hosting.Handlers;
 

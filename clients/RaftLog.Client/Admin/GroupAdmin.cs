@@ -1,4 +1,4 @@
-using RaftLog.Client.Consuming;
+using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Admin;
 

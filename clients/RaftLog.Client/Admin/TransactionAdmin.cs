@@ -1,5 +1,5 @@
 using RaftLog.Client.Connections;
-using RaftLog.Client.Consuming;
+using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Admin;
 

@@ -1,5 +1,3 @@
-using RaftLog.Client.Telemetry;
-
 namespace RaftLog.Client.Consuming;
 
 /// <summary>

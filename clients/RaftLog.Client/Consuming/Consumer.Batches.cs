@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Producing;
 
 namespace RaftLog.Client;
 

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client;
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
-using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Consuming;
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Consuming.Classic;
+using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Consuming;
 

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
+using RaftLog.Client.Metadata;
 using RaftLog.Client.Reading;
 
 namespace RaftLog.Client.Consuming;

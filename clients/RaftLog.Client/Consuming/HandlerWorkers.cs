@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using RaftLog.Client.Producing;
 
 namespace RaftLog.Client.Consuming;
 

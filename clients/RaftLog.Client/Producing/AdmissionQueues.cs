@@ -1,4 +1,5 @@
 using RaftLog.Client.Metadata;
+using RaftLog.Client.Serialization;
 
 namespace RaftLog.Client.Producing;
 

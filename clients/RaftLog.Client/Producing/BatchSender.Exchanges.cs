@@ -1,5 +1,4 @@
 using RaftLog.Client.Connections;
-using RaftLog.Client.Telemetry;
 
 namespace RaftLog.Client.Producing;
 

@@ -1,4 +1,4 @@
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
 
 namespace RaftLog.Client.Producing;
 

@@ -1,4 +1,4 @@
-using RaftLog.Client.Telemetry;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;

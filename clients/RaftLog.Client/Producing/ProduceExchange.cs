@@ -1,7 +1,7 @@
 using System.Collections;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
 
 namespace RaftLog.Client.Producing;
 

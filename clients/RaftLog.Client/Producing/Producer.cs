@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using RaftLog.Client.Producing;
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
 
 namespace RaftLog.Client;
 

@@ -1,3 +1,4 @@
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;

@@ -1,5 +1,5 @@
 using RaftLog.Client.Producing;
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Client;

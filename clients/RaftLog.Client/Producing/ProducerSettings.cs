@@ -1,4 +1,4 @@
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;

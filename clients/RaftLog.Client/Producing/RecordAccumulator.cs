@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Metadata;
-using RaftLog.Client.Transactions;
+using RaftLog.Client.Producing.Transactions;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Producing;

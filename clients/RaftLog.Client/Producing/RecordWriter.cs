@@ -1,5 +1,6 @@
+using RaftLog.Client.Producing.Transactions;
+using RaftLog.Client.Serialization;
 using RaftLog.Client.Telemetry;
-using RaftLog.Client.Transactions;
 
 namespace RaftLog.Client.Producing;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Reading;

@@ -1,4 +1,5 @@
 using RaftLog.Client.Connections;
+using RaftLog.Client.Metadata;
 
 namespace RaftLog.Client.Reading;
 

@@ -1,4 +1,4 @@
-using RaftLog.Client.Producing;
+using RaftLog.Client.Serialization;
 using RaftLog.Records;
 
 namespace RaftLog.Client;

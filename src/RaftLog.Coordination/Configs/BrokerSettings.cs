@@ -1,5 +1,4 @@
 using System.Globalization;
-using RaftLog.Coordination.Transactions;
 
 namespace RaftLog.Coordination.Configs;
 

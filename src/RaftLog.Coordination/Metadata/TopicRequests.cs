@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 
 namespace RaftLog.Coordination.Metadata;

@@ -1,3 +1,4 @@
+using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using static RaftLog.Coordination.Transactions.TransactionStep;
 

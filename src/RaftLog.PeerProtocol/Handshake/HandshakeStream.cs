@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using RaftLog.Net;
-using RaftLog.PeerProtocol.Connections;
 
 namespace RaftLog.PeerProtocol.Handshake;
 

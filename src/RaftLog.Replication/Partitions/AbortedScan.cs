@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
-using RaftLog.Replication.Peers;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -4,6 +4,8 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
+using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Partitions;

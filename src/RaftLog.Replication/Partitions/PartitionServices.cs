@@ -1,6 +1,3 @@
-using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Peers;
-
 namespace RaftLog.Replication.Partitions;
 
 /// <summary>The services and state that a broker's partitions share, and that other Raft groups do not need.</summary>

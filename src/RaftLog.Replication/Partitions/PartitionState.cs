@@ -4,6 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -1,4 +1,6 @@
 using RaftLog.Primitives;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
 

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Replication.Transactions;
 
 namespace RaftLog.Replication.Partitions;
 

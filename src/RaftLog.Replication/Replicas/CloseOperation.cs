@@ -1,5 +1,3 @@
-using RaftLog.Replication.Partitions;
-
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>Closes a replica. All later operations are abandoned.</summary>

@@ -1,7 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
-using RaftLog.Replication.Repair;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Replicas;

@@ -1,13 +1,12 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 
 /// <summary>
 /// Quiesces and wakes a group (ADR 0010). The leader sends an offer, the followers quiesce and confirm, and then the leader quiesces. Any input to
-/// the core wakes the replica. At the end of that round it notifies the <see cref="Peers.PeerLivenessMonitor"/>, and a follower also notifies its leader.
+/// the core wakes the replica. At the end of that round it notifies the <c>PeerLivenessMonitor</c>, and a follower also notifies its leader.
 /// </summary>
 internal sealed class QuiescenceProtocol(RaftReplica replica, ReplicationServices services)
 {

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Peers;
 
 namespace RaftLog.Replication.Replicas;
 

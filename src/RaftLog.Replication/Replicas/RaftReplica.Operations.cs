@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 

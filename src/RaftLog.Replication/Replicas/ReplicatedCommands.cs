@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Replication.Replicas;
 

@@ -1,10 +1,9 @@
 using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Replication.Peers;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Replicas;
 

@@ -1,5 +1,4 @@
 using RaftLog.Primitives;
-using RaftLog.Replication.Partitions;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 

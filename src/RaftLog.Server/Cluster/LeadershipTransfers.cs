@@ -1,10 +1,11 @@
 using System.Buffers;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
-using RaftLog.PeerProtocol;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Server.Cluster;
 

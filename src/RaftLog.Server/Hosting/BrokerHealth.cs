@@ -1,4 +1,4 @@
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.Hosting.Control;
 using RaftLog.Server.Observability;
 

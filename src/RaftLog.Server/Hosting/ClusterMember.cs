@@ -6,7 +6,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Raft;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Hosting.Control;
 using RaftLog.Storage.Log;

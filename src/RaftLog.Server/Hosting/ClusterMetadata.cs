@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
@@ -8,7 +8,6 @@ using RaftLog.Replication;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Forwarding;
 using RaftLog.Server.Hosting.Control;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Hosting;
 

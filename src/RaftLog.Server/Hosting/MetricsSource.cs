@@ -1,5 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;

@@ -1,5 +1,6 @@
 using Prometheus;
 using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions;
 
 namespace RaftLog.Server.Observability;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using RaftLog.Primitives;
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
 
 namespace RaftLog.Storage.Node;
 

@@ -1,5 +1,4 @@
 using RaftLog.Storage.Disks;
-using RaftLog.Storage.Log;
 
 namespace RaftLog.Storage.Node;
 

@@ -1,4 +1,4 @@
-using RaftLog.Client.Consuming;
+using RaftLog.Client.Metadata;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Client.Tests.Consuming;
 using RaftLog.Primitives;

@@ -1,4 +1,5 @@
 using RaftLog.Client.Producing;
+using RaftLog.Client.Serialization;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;

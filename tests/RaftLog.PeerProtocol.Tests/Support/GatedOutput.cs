@@ -1,4 +1,3 @@
-using RaftLog.PeerProtocol.Connections;
 using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Support;

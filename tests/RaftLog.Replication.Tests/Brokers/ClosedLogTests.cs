@@ -1,5 +1,6 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;

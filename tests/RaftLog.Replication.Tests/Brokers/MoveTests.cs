@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Replication.Tests.Brokers;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Text;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Tests.Repair;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;

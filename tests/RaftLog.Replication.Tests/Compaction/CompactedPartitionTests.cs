@@ -1,6 +1,7 @@
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Tests.Brokers;
 using RaftLog.Replication.Tests.Repair;
 using RaftLog.Storage.Log;

@@ -1,6 +1,6 @@
 using RaftLog.Records;
 using RaftLog.Replication.Compaction;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Transactions;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;

@@ -1,5 +1,7 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Tests.Brokers;
 using RaftLog.Replication.Tests.Transactions;
 using RaftLog.Simulation;
@@ -143,7 +145,7 @@ public sealed class RangeRepairTests : IDisposable
         foreach (var id in (int[])[1, 2])
         {
             var replica = _cluster[id].Partition().Replica;
-            replica.Post(new RaftLog.Replication.Repair.RepairOperation(() => replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex)));
+            replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(() => replica.Store.TrimTo(replica.Store.SegmentBoundaries[1].FirstIndex)));
         }
 
         Corrupt(3, 10);
@@ -273,7 +275,7 @@ public sealed class RangeRepairTests : IDisposable
         _cluster.CutBoth(3, 1);
         _cluster.CutBoth(3, 2);
         node.Start();
-        node.Partition().Replica.Post(new RaftLog.Replication.Repair.RepairOperation(node.Partition().Replica.Roll));
+        node.Partition().Replica.Post(new RaftLog.Replication.Replicas.Repair.RepairOperation(node.Partition().Replica.Roll));
         _cluster.Run(100);
         node.Kill();
         node.Start();

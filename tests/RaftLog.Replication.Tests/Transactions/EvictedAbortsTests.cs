@@ -1,6 +1,7 @@
 using System.Buffers;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Transactions;
 using RaftLog.Simulation;
 
 namespace RaftLog.Replication.Tests.Transactions;

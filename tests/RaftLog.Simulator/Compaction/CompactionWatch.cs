@@ -1,5 +1,6 @@
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Simulator.Claims;
 
 namespace RaftLog.Simulator.Compaction;

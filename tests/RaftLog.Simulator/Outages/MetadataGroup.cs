@@ -1,6 +1,5 @@
 using RaftLog.Raft;
 using RaftLog.Replication;
-using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 
 namespace RaftLog.Simulator.Outages;

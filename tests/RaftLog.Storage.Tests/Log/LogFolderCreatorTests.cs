@@ -1,5 +1,5 @@
 using RaftLog.Simulation;
-using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 

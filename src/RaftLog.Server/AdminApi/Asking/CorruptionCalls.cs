@@ -2,7 +2,7 @@ using System.Text.Json;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Server.AdminApi.Shapes;
 using RaftLog.Server.AdminApi.Watching;
 using RaftLog.Server.Cluster;

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Server.AdminApi.Shapes;
 
 namespace RaftLog.Server.AdminApi.Asking;

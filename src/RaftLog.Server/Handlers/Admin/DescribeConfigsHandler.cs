@@ -1,4 +1,5 @@
 using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;

@@ -11,6 +11,7 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Connections;

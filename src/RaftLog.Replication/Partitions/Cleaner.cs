@@ -1,0 +1,232 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Logging;
+using RaftLog.Primitives;
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Replicas;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Partitions;
+
+/// <summary>
+/// Compacts a broker's logs, one pass and one partition at a time (ADR 0022). Each step runs as a short job on the I/O workers, so that reads can
+/// interleave. Thread-safe.
+/// </summary>
+public sealed class Cleaner : IIoJob
+{
+    /// <summary>The backoff after a failed pass starts at one second and doubles up to this limit.</summary>
+    private const int BackoffSecondsMax = 512;
+
+    /// <summary>A throttled pass rereads the options this often, so that a raised rate limit takes effect promptly.</summary>
+    private const double ThrottleSecondsMax = 1;
+
+    private readonly ReplicationEnvironment _environment;
+    private readonly Func<IEnumerable<Partition>> _partitions;
+    private readonly ILogger _logger;
+    private volatile CleanerOptions _options;
+    private long _lastCheck;
+
+    // Guards the next three fields. Held only briefly.
+    private readonly Lock _queueLock = new();
+    private readonly Queue<PartitionCompaction> _queue = new();
+    private readonly HashSet<PartitionCompaction> _queued = [];
+    private bool _isScheduled;
+
+    // Guards the rest, and is held during a step.
+    private readonly Lock _stepLock = new();
+
+    // A weak reference, so that an idle cleaner's memory is reclaimed and two maps never coexist.
+    private WeakReference<KeyMap>? _keys;
+    private Work? _work;
+    private ITimer? _throttleTimer;
+    private double _throttleDebtBytes;
+    private long _lastThrottleUpdate;
+    private bool _isStopped;
+
+    internal Cleaner(ReplicationEnvironment environment, Func<IEnumerable<Partition>> partitions, ILogger logger)
+    {
+        (_environment, _partitions, _logger, _options) = (environment, partitions, logger, environment.Options.Cleaner);
+        _lastCheck = Calendar.GetTimestamp();
+        _lastThrottleUpdate = environment.Time.GetTimestamp();
+    }
+
+    /// <summary>The cleaner's resource limits. A new key map size applies to the next pass; other changes apply immediately.</summary>
+    public CleanerOptions Options
+    {
+        get => _options;
+        set => _options = value;
+    }
+
+    /// <summary>The number of local replicas that have not finished executing a committed <c>CompactionOrder</c>.</summary>
+    public int PendingCount => _partitions().Count(static partition => partition.Compaction.IsPending);
+
+    private TimeProvider Calendar => _environment.Calendar ?? _environment.Time;
+
+    /// <summary>Makes the local leaders run their periodic check for compaction work now.</summary>
+    public void CheckNow() => CheckPartitions(mayOrder: true);
+
+    void IIoJob.Run()
+    {
+        lock (_stepLock)
+        {
+            if (_isStopped || TryThrottle()) return;
+            if (_options.IsPaused) EndWork();
+            var next = _work?.Owner;
+            if (next is null && !TryTakeNext(out next)) return;
+            if (!_options.IsPaused) StepOrFail(next);
+        }
+
+        Schedule();
+    }
+
+    /// <summary>Called in each <see cref="MaintenanceScheduler"/> round.</summary>
+    internal void RunMaintenance()
+    {
+        var isDue = Calendar.GetElapsedTime(_lastCheck) >= _options.Interval;
+        if (isDue) _lastCheck = Calendar.GetTimestamp();
+        CheckPartitions(isDue);
+    }
+
+    /// <summary>Queues a replica for a pass. The replica calls this again in each maintenance round while it needs a pass.</summary>
+    internal void Add(PartitionCompaction replica)
+    {
+        lock (_queueLock)
+        {
+            if (_queued.Add(replica)) _queue.Enqueue(replica);
+            if (_isScheduled) return;
+            _isScheduled = true;
+        }
+
+        Schedule();
+    }
+
+    /// <summary>Aborts the current pass and prevents new passes. Blocks.</summary>
+    internal void Stop()
+    {
+        lock (_stepLock)
+        {
+            _isStopped = true;
+            _throttleTimer?.Dispose();
+            EndWork();
+        }
+    }
+
+    private void CheckPartitions(bool mayOrder)
+    {
+        foreach (var partition in _partitions()) partition.Compaction.Check(mayOrder);
+    }
+
+    private void Schedule()
+    {
+        if (_environment.Io.TryRun(this)) return;
+        lock (_queueLock) _isScheduled = false;
+    }
+
+    private bool TryTakeNext([NotNullWhen(true)] out PartitionCompaction? next)
+    {
+        lock (_queueLock)
+        {
+            if (_queue.TryDequeue(out next)) _queued.Remove(next);
+            else _isScheduled = false;
+            return next is not null;
+        }
+    }
+
+    /// <summary>Returns true if the I/O rate limit is exceeded. A timer then resumes the pass.</summary>
+    private bool TryThrottle()
+    {
+        var (time, rate) = (_environment.Time, _options.BytesPerSecond);
+        var now = time.GetTimestamp();
+        _throttleDebtBytes = Math.Max(0, _throttleDebtBytes - (time.GetElapsedTime(_lastThrottleUpdate, now).TotalSeconds * rate));
+        _lastThrottleUpdate = now;
+        var delay = TimeSpan.FromSeconds(Math.Min(_throttleDebtBytes / rate, ThrottleSecondsMax));
+        if (delay.TotalMilliseconds < 1) return false;
+        _throttleTimer?.Dispose();
+        _throttleTimer = time.CreateTimer(_ => Schedule(), null, delay, Timeout.InfiniteTimeSpan);
+        return true;
+    }
+
+    private void StepOrFail(PartitionCompaction owner)
+    {
+        try
+        {
+            _work ??= Begin(owner);
+            if (_work is not null) Step(_work);
+        }
+        catch (LogCorruptException e)
+        {
+            owner.Partition.Replica.ReportCorruption(e.Corruption);
+            FailPass(owner, e.Message);
+        }
+        catch (StorageFailedException e)
+        {
+            FailPass(owner, e.Message);
+        }
+#pragma warning disable CA1031 // A failure in one log must not prevent compaction of the others.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            Log.CompactionBroke(_logger, owner.Partition.Name, e);
+            FailPass(owner, e.Message);
+        }
+    }
+
+    private Work? Begin(PartitionCompaction owner)
+    {
+        var (failures, failedAt) = owner.Failures;
+        if (!owner.IsPending || (failures > 0 && _environment.Time.GetElapsedTime(failedAt) < BackoffAfter(failures))) return null;
+        var began = _environment.Time.GetTimestamp();
+        if (_keys is null || !_keys.TryGetTarget(out var keys)) _keys = new WeakReference<KeyMap>(keys = new KeyMap());
+        return owner.BeginPass(keys, _options.KeyMapBytes) is { } pass ? new Work(owner, pass, keys.Bytes, began) : null;
+    }
+
+    private void Step(Work work)
+    {
+        var before = work.Pass.BytesRead + work.Pass.BytesWritten;
+        var status = work.Pass.Step((int)Math.Clamp(_options.BytesPerSecond, 1, _options.StepBytes));
+        _throttleDebtBytes += work.Pass.BytesRead + work.Pass.BytesWritten - before;
+        switch (status)
+        {
+            case RewriteStatus.More: break;
+            case RewriteStatus.Done: Finish(work); break;
+            case RewriteStatus.LogChanged: EndWork(); break;
+            case RewriteStatus.NoSpace: FailPass(work.Owner, "there is no disk space (ENOSPC) or file descriptor (EMFILE) for a new segment"); break;
+            default: throw new InvariantBrokenException($"Unknown outcome {status} of a rewrite.");
+        }
+    }
+
+    private void Finish(Work work)
+    {
+        var (owner, pass, keyMapBytes, began) = work;
+        var (filter, duration) = (pass.Filter, _environment.Time.GetElapsedTime(began));
+        var outcome = filter.Outcome;
+        EndWork();
+        _environment.Observer?.Compacted(new CompactionReport(pass.BytesRead, pass.BytesWritten, filter.BytesRemoved, filter.RecordsRemoved, keyMapBytes, duration));
+        Log.Compacted(_logger, owner.Partition.Name, outcome.End, filter.RecordsRemoved, filter.BytesRemoved, (long)duration.TotalMilliseconds);
+        owner.PassEnded(outcome);
+        owner.Failures = default;
+    }
+
+    private void FailPass(PartitionCompaction owner, string reason)
+    {
+        EndWork();
+
+        // Missing files are not a failure if the replica was deleted during the pass.
+        if (owner.Partition.Status.Health == ReplicaHealth.Closed) return;
+        owner.Failures = (owner.Failures.Count + 1, _environment.Time.GetTimestamp());
+        _environment.Observer?.CompactionFailed();
+        var backoff = BackoffAfter(owner.Failures.Count);
+        Log.CompactionFailed(_logger, owner.Partition.Name, backoff, reason);
+    }
+
+    private void EndWork()
+    {
+        var pass = _work?.Pass;
+        _work = null;
+        pass?.Dispose();
+    }
+
+    private static TimeSpan BackoffAfter(int failures) => ExponentialBackoff.Delay(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(BackoffSecondsMax), failures);
+
+    private sealed record Work(PartitionCompaction Owner, CompactionPass Pass, long KeyMapBytes, long Began);
+}

@@ -1,0 +1,249 @@
+using System.Collections.Concurrent;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Raft;
+
+namespace RaftLog.Replication.Replicas;
+
+/// <summary>
+/// Tracks broker liveness from node heartbeats, and the quiesced groups that depend on it (ADR 0010). There is one instance per broker, wrapping one
+/// <see cref="Dormancy"/>.
+/// </summary>
+/// <remarks>
+/// Thread-safe. No message is sent and no pump runs under the lock: actions are collected under it and executed after it is released.
+/// </remarks>
+internal sealed class PeerLivenessMonitor
+{
+    private readonly Lock _gate = new();
+    private readonly IPeerTransport _transport;
+    private readonly ReplicationOptions _options;
+    private readonly Dormancy _dormancy;
+    private readonly Dictionary<RaftGroupId, (RaftReplica Group, long Nap)> _quiesced = [];
+    private readonly Dictionary<NodeId, long> _disconnectedSince = [];
+    private readonly Dictionary<NodeId, Guid> _incarnations = [];
+    private readonly ConcurrentDictionary<NodeId, long> _stableAtTick = [];
+    private readonly List<(NodeId To, SleepDigest Digest)> _heartbeats = [];
+    private NodeId[] _peers = [];
+    private NodeId[] _alive = [];
+    private bool _isWatching;
+    private long _now;
+    private long _heartbeatAt = long.MinValue / 2;
+
+    internal PeerLivenessMonitor(IPeerTransport transport, ReplicationOptions options, IRandom random)
+    {
+        _transport = transport;
+        _options = options;
+        _dormancy = new Dormancy(new DormancyOptions { LapseTicks = options.ElectionTimeoutTicks, JitterTicks = 0 }, random);
+    }
+
+    /// <summary>Raised when the set of live brokers changes, which may change ISRs.</summary>
+    internal event Action? LivenessChanged;
+
+    /// <summary>Raised when a broker is considered dead, so that the groups it led can hold elections without waiting for their timers.</summary>
+    internal event Action<NodeId>? BrokerLost;
+
+    /// <summary>False until the other brokers are known. Until then no group quiesces, and no broker is considered dead.</summary>
+    internal bool IsWatching => Volatile.Read(ref _isWatching);
+
+    internal int QuiescedCount
+    {
+        get
+        {
+            lock (_gate) return _dormancy.SleepingCount;
+        }
+    }
+
+    /// <summary>The peers whose heartbeats are current.</summary>
+    internal IReadOnlyList<NodeId> Alive => Volatile.Read(ref _alive);
+
+    /// <summary>True if the broker's heartbeats are current, or if the peers are not known yet.</summary>
+    internal bool IsAlive(NodeId broker) => !IsWatching || Array.IndexOf(Volatile.Read(ref _alive), broker) >= 0;
+
+    /// <summary>True when the broker is alive, and has neither restarted nor returned within <see cref="ReplicationOptions.PreferredLeaderDelay"/>.</summary>
+    internal bool IsStable(NodeId broker) => IsAlive(broker) && Volatile.Read(ref _now) >= _stableAtTick.GetValueOrDefault(broker);
+
+    /// <summary>Sets the brokers to exchange heartbeats with: all other brokers.</summary>
+    internal void SetPeers(IEnumerable<NodeId> peers)
+    {
+        List<NodeId>? lost = null;
+        lock (_gate)
+        {
+            _peers = [.. peers.Order(NodeOrder.Instance)];
+            Volatile.Write(ref _isWatching, true);
+            RefreshAlive(ref lost);
+        }
+
+        LivenessChanged?.Invoke();
+    }
+
+    /// <summary>Sends due heartbeats and detects timeouts. Called on each broker tick.</summary>
+    internal void Tick()
+    {
+        if (!IsWatching) return;
+        List<Wake>? wakes = null;
+        List<NodeId>? lost = null;
+        bool changed;
+        lock (_gate)
+        {
+            Volatile.Write(ref _now, _now + 1);
+            _dormancy.Tick();
+            ExpireDisconnected();
+            changed = RefreshAlive(ref lost);
+            TakeWakes(ref wakes);
+            GatherHeartbeats();
+        }
+
+        foreach (var (to, digest) in _heartbeats) _transport.SendHeartbeat(to, digest);
+        Notify(wakes, lost, changed);
+    }
+
+    internal void OnHeartbeat(NodeId from, Guid incarnation, SleepDigest digest)
+    {
+        List<Wake>? wakes = null;
+        List<NodeId>? lost = null;
+        bool changed;
+        lock (_gate)
+        {
+            _disconnectedSince.Remove(from);
+
+            // A restarted broker has lost all its leaderships, however brief the outage. Dormancy wakes the quiesced groups.
+            var isRestarted = _incarnations.TryGetValue(from, out var known) && known != incarnation;
+            if (isRestarted)
+            {
+                lost = [from];
+                RestartStabilityDelay(from);
+            }
+
+            _incarnations[from] = incarnation;
+            _dormancy.Heard(from, incarnation, digest);
+            changed = RefreshAlive(ref lost);
+            TakeWakes(ref wakes);
+        }
+
+        Notify(wakes, lost, changed);
+    }
+
+    /// <summary>
+    /// Records a broken connection or dropped messages. If no heartbeat follows soon, the broker is considered dead before the normal timeout.
+    /// </summary>
+    internal void OnConnectionLost(NodeId peer)
+    {
+        lock (_gate) _disconnectedSince.TryAdd(peer, _now);
+    }
+
+    /// <summary>
+    /// Registers a quiesced follower, from its pump. Returns false if that incarnation of the leader's broker is not known to be alive.
+    /// </summary>
+    internal bool TryQuiesceFollower(RaftReplica group, long quiesceEpoch, NodeId leader, Guid incarnation, in SleepTie tie)
+    {
+        lock (_gate)
+        {
+            if (!_isWatching || !_dormancy.FollowerSleeps(leader, incarnation, tie)) return false;
+            _quiesced[tie.Group] = (group, quiesceEpoch);
+            return true;
+        }
+    }
+
+    /// <summary>Registers a quiesced leader, from its pump.</summary>
+    internal void QuiesceLeader(RaftReplica group, long quiesceEpoch, in SleepTie tie, IReadOnlyList<NodeId> followers)
+    {
+        lock (_gate)
+        {
+            _dormancy.LeaderSleeps(tie, followers);
+            _quiesced[tie.Group] = (group, quiesceEpoch);
+        }
+    }
+
+    /// <summary>Stops tracking a group that has woken or been removed.</summary>
+    internal void Forget(RaftGroupId group)
+    {
+        lock (_gate)
+        {
+            _dormancy.Forget(group);
+            _quiesced.Remove(group);
+        }
+    }
+
+    /// <summary>Checks that the digests match the tracked groups.</summary>
+    internal void Validate()
+    {
+        lock (_gate) _dormancy.Validate();
+    }
+
+    private void ExpireDisconnected()
+    {
+        foreach (var (peer, since) in _disconnectedSince)
+        {
+            if (_now - since < _options.DisconnectTimeoutTicks) continue;
+            _disconnectedSince.Remove(peer);
+            _dormancy.Lose(peer);
+        }
+    }
+
+    private bool RefreshAlive(ref List<NodeId>? lost)
+    {
+        var before = _alive;
+        var isSame = true;
+        var count = 0;
+        foreach (var peer in _peers)
+        {
+            var isAlive = _dormancy.IsAlive(peer);
+            if (isAlive) count++;
+            var was = Array.IndexOf(before, peer) >= 0;
+            isSame &= was == isAlive;
+            if (was && !isAlive) (lost ??= []).Add(peer);
+
+            // A peer that responds as soon as this broker starts was running before.
+            if (isAlive && !was && _now > _options.ElectionTimeoutTicks) RestartStabilityDelay(peer);
+        }
+
+        if (isSame && count == before.Length) return false;
+        Volatile.Write(ref _alive, Array.FindAll(_peers, _dormancy.IsAlive));
+        return true;
+    }
+
+    private void RestartStabilityDelay(NodeId peer) => _stableAtTick[peer] = _now + (long)(_options.PreferredLeaderDelay / _options.TickInterval);
+
+    private void TakeWakes(ref List<Wake>? wakes)
+    {
+        var taken = _dormancy.TakeWakes();
+        if (taken.Count == 0) return;
+        wakes ??= [];
+        foreach (var wake in taken)
+        {
+            if (_quiesced.Remove(wake.Group, out var quiesced)) wakes.Add(new Wake(quiesced.Group, quiesced.Nap, wake.Cause));
+        }
+    }
+
+    private void GatherHeartbeats()
+    {
+        _heartbeats.Clear();
+        if (_now - _heartbeatAt < _options.HeartbeatTicks) return;
+        _heartbeatAt = _now;
+        foreach (var peer in _peers) _heartbeats.Add((peer, _dormancy.DigestTowards(peer)));
+    }
+
+    private void Notify(List<Wake>? wakes, List<NodeId>? lost, bool changed)
+    {
+        if (wakes is not null)
+        {
+            foreach (var (group, quiesceEpoch, cause) in wakes) group.Quiescence.WakeUp(quiesceEpoch, cause);
+        }
+
+        if (lost is not null)
+        {
+            foreach (var broker in lost) BrokerLost?.Invoke(broker);
+        }
+
+        if (changed) LivenessChanged?.Invoke();
+    }
+
+    private readonly record struct Wake(RaftReplica Group, long QuiesceEpoch, SleepWakeCause Cause);
+
+    private sealed class NodeOrder : IComparer<NodeId>
+    {
+        public static readonly NodeOrder Instance = new();
+
+        public int Compare(NodeId x, NodeId y) => x.Value.CompareTo(y.Value);
+    }
+}

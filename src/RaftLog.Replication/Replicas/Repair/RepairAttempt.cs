@@ -1,0 +1,294 @@
+using RaftLog.Primitives;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Replication.Replicas.Repair;
+
+/// <summary>
+/// One attempt to repair a segment (ADR 0029): scan it, check that each corrupt range is available, close it, copy it with the fetched entries, and swap.
+/// Decisions run on the pump, and disk work runs in short jobs on the I/O workers.
+/// </summary>
+/// <param name="replica">The replica.</param>
+/// <param name="services">Shared by the broker's replicas.</param>
+/// <param name="fetcher">Fetches entries from the other replicas.</param>
+/// <param name="segment">The segment.</param>
+/// <param name="ended">Called once, unless the replica stops first: with null after a success, otherwise with the reason.</param>
+internal sealed class RepairAttempt(RaftReplica replica, ReplicationServices services, EntryFetcher fetcher, CorruptSegment segment, Action<string?> ended)
+{
+    private const int StepBytes = 4 << 20;
+
+    private static readonly TimeSpan RollTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly PartitionLog _log = replica.Store;
+    private readonly long _generation = replica.Store.Generation;
+    private LogIndex _first;
+    private LogIndex _end;
+    private long? _awaitsRollSince;
+    private SegmentRepair? _repair;
+
+    private bool IsClosed => replica.Corruption.AwaitsLeader;
+
+    /// <summary>A closed replica, or one whose state lacks the repaired entries, has to be opened again.</summary>
+    private bool NeedsReopening => IsClosed || replica.Replay.LacksEntries(_first, _end);
+
+    internal void Start()
+    {
+        FindBounds();
+        if (segment.ScannedIn == _generation) Probe(0);
+        else Scan(_first, []);
+    }
+
+    /// <summary>Checks the timeouts.</summary>
+    internal void Poll()
+    {
+        if (_awaitsRollSince is not { } since) fetcher.CheckTimeout();
+        else if (services.Time.GetElapsedTime(since) < RollTimeout) CloseSegment();
+        else Fail("the segment cannot be closed yet");
+    }
+
+    /// <summary>Continues the repair if the rolled segment has become durable.</summary>
+    internal void RoundEnded()
+    {
+        if (_awaitsRollSince is not null && IsRewritable()) CloseSegment();
+    }
+
+    private void FindBounds()
+    {
+        var segments = _log.SegmentBoundaries;
+        var at = Math.Max(0, Array.FindLastIndex(segments, each => each.FirstIndex <= segment.Cause.Index));
+        (_first, _end) = (segments[at].FirstIndex, at + 1 < segments.Length ? segments[at + 1].FirstIndex : _log.LastIndex + 1);
+    }
+
+    private void Scan(LogIndex from, List<LogCorruption> found) => RunOnIo(() => _log.Repairer.FindCorruption(from, _end, StepBytes, found), next =>
+    {
+        if (next < _end)
+        {
+            Scan(next, found);
+            return;
+        }
+
+        segment.SetRanges(found);
+        replica.Replay.RecordUndecided(found);
+        if (found.Count > 0 || segment.HasBadStructure)
+        {
+            segment.ScannedIn = _generation;
+            Probe(0);
+        }
+        else if (IsClosed)
+        {
+            Fail("the segment has no corrupt range that another replica could supply");
+        }
+        else
+        {
+            // The read error was transient.
+            Finish(isRepaired: true);
+        }
+    });
+
+    /// <summary>Fetches the start of each range first, to avoid copying a large segment that cannot be repaired.</summary>
+    private void Probe(int position)
+    {
+        while (position < segment.Ranges.Count && segment.Ranges[position] is { IsDiscarded: true } or { IsAvailable: true }) position++;
+        if (position < segment.Ranges.Count)
+        {
+            var range = segment.Ranges[position].Corruption;
+            Fetch(range, result =>
+            {
+                segment.RecordResult(range, result);
+
+                // Without other replicas a fetch ends at once, and a direct call would recurse for every range.
+                replica.Post(new RepairOperation(() => Probe(position + 1)));
+            });
+        }
+        else if (segment.Ranges.FirstOrDefault(static range => !range.IsDiscarded && !range.IsAvailable) is { } unavailable)
+        {
+            FailFor(unavailable);
+        }
+        else
+        {
+            CloseSegment();
+        }
+    }
+
+    private void CloseSegment()
+    {
+        if (HasLogChanged()) return;
+        if (!IsClosed && !IsRewritable())
+        {
+            if (replica.Health != ReplicaHealth.Healthy)
+            {
+                Fail("the disk is full");
+                return;
+            }
+
+            // The swap needs a later segment with a snapshot, which recovery never removes.
+            _awaitsRollSince ??= services.Time.GetTimestamp();
+            if (!Array.Exists(_log.SegmentBoundaries, each => each.HasSnapshot && each.FirstIndex > _first)) replica.Roll();
+            return;
+        }
+
+        _awaitsRollSince = null;
+        FindBounds();
+        RunOnIo(() => _repair = _log.Repairer.Begin(_first), repair =>
+        {
+            if (repair is null) Fail("there is not enough disk space for a copy of the segment");
+            else Continue(repair, () => repair.Step(StepBytes));
+        });
+    }
+
+    private bool IsRewritable() => _log.Rewriter.RewritableEnd(_log.LastIndex) > _first;
+
+    private void Continue(SegmentRepair repair, Func<RewriteStatus> step) => RunOnIo(step, status =>
+    {
+        if (status == RewriteStatus.Done) Swap(repair);
+        else if (status != RewriteStatus.More) FailFor(status);
+        else if (repair.Missing is not { } missing) Continue(repair, () => repair.Step(StepBytes));
+        else if (segment.RangeAt(missing.Index) is { IsDiscarded: true } range) Continue(repair, () => repair.Discard(range.Corruption, _log.Epochs));
+        else Fetch(missing, result => Fill(repair, missing, result));
+    });
+
+    private void Fill(SegmentRepair repair, LogCorruption missing, FetchResult result)
+    {
+        if (result.Block is { } block) Continue(repair, () => repair.Fill(block));
+        else FailFor(segment.RecordResult(missing, result));
+    }
+
+    private void Swap(SegmentRepair repair)
+    {
+        // Stop the replica before the swap: with its incomplete state it would serve a repaired batch of an aborted transaction as committed. The
+        // record of skipped entries, which triggers the state rebuild, must be durable first.
+        var skipped = replica.Replay.Skipped;
+        if (NeedsReopening) Reopen(() => (skipped.Count == 0 || _log.Repairer.States.TrySaveSkipped(skipped)) && TryCommit(repair));
+        else RunOnIo(() => TryCommit(repair), Finish);
+    }
+
+    private void Finish(bool isRepaired)
+    {
+        if (!isRepaired) Fail("the new segment could not replace the old one");
+        else if (NeedsReopening) Reopen(static () => true);
+        else ended(null);
+    }
+
+    private void Reopen(Func<bool> commit)
+    {
+        var discarding = segment.Discarding;
+        segment.Discarding = null;
+        replica.Stop(ReplicaHealth.Failed);
+        replica.Defer(new Reopening(replica, services, commit, discarding));
+    }
+
+    private bool TryCommit(SegmentRepair repair)
+    {
+        try
+        {
+            if (repair.Commit() != RewriteStatus.Done) return false;
+            Log.SegmentRepaired(services.Logger, replica.Name, segment.Cause.Path);
+            return true;
+        }
+        catch (StorageFailedException e)
+        {
+            Log.RepairPostponed(services.Logger, replica.Name, segment.Cause.Path, e.Message);
+            return false;
+        }
+    }
+
+    private void Fetch(LogCorruption range, Action<FetchResult> then)
+    {
+        if (HasLogChanged()) return;
+        fetcher.Start(range, result =>
+        {
+            if (HasLogChanged()) return;
+            if (result.RefillReason is not { } reason)
+            {
+                then(result);
+                return;
+            }
+
+            replica.Corruption.RequireRefill(range);
+            Fail($"{reason}, so the whole log has to be copied");
+        });
+    }
+
+    /// <summary>Fails the attempt if the log was truncated, reset or trimmed beyond the segment.</summary>
+    private bool HasLogChanged()
+    {
+        if (_log.Generation == _generation && _log.FirstIndex <= _first) return false;
+        FailFor(RewriteStatus.LogChanged);
+        return true;
+    }
+
+    private void FailFor(RewriteStatus status) =>
+        Fail(status == RewriteStatus.NoSpace ? "there is not enough disk space for a copy of the segment" : "the log changed during the repair");
+
+    private void FailFor(CorruptSegment.Range range)
+    {
+        var entries = range.Corruption.HidesRecords ? $"offsets {range.Corruption.Offset} to {range.Corruption.EndOffset - 1}" : $"entry {range.Corruption.Index}";
+        Fail(range.Status switch
+        {
+            CorruptRangeStatus.Lost => $"no other replica has {entries}. All other records are served. To discard the corrupt offsets, run 'raftlog topic discard-corrupt'",
+            CorruptRangeStatus.AwaitingReplicas => $"waiting for broker {string.Join(" or ", range.Awaited)} to send {entries}",
+            _ => $"{entries} became corrupt during the repair",
+        });
+    }
+
+    private void Fail(string reason)
+    {
+        // If the I/O queue is full, the temporary file is deleted by the next attempt or when the log closes.
+        if (_repair is { } repair) services.Io.TryRun(new DelegateIoJob(repair.End));
+        ended(reason);
+    }
+
+    /// <summary>Runs blocking work on an I/O worker, and continues on the pump.</summary>
+    private void RunOnIo<T>(Func<T> work, Action<T> then)
+    {
+        var isQueued = services.Io.TryRun(new DelegateIoJob(() =>
+        {
+            Action next;
+            try
+            {
+                var result = work();
+                next = () => then(result);
+            }
+#pragma warning disable CA1031 // An attempt that never ends would block every later repair of this replica.
+            catch (Exception e)
+#pragma warning restore CA1031
+            {
+                if (e is not (StorageFailedException or LogCorruptException)) Log.RepairFailedUnexpectedly(services.Logger, replica.Name, e);
+                next = () => Fail(e.Message);
+            }
+
+            replica.Post(new RepairOperation(next));
+        }));
+        if (!isQueued) Fail("the I/O queue is full");
+    }
+
+    private sealed class Reopening(RaftReplica replica, ReplicationServices services, Func<bool> commit, Action<bool>? discarding) : IDeferred, IIoJob
+    {
+        public void Deliver()
+        {
+            if (!services.Io.TryRun(this)) End(isCommitted: false);
+        }
+
+        public void Run()
+        {
+            var isCommitted = false;
+            try
+            {
+                isCommitted = commit();
+            }
+            finally
+            {
+                // Otherwise an unexpected exception would leave the replica stopped until the broker restarts.
+                End(isCommitted);
+            }
+        }
+
+        /// <summary>Reopens the replica. After a failure this is delayed, because the next attempt would stop the replica again.</summary>
+        private void End(bool isCommitted)
+        {
+            if (isCommitted) services.ReopenNow(replica);
+            else services.ReopenLater(replica);
+            discarding?.Invoke(isCommitted);
+        }
+    }
+}
