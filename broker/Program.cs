@@ -1,1 +1,1 @@
-return await RaftLog.Broker.BrokerProcess.RunAsync(args);
+return await RaftLog.Server.Launcher.BrokerProcess.RunAsync(args);

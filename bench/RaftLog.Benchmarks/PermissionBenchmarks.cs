@@ -4,10 +4,10 @@ using BenchmarkDotNet.Attributes;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Forwarding;
-using RaftLog.Server.Requests;
-using RaftLog.Server.Security.Access;
+using RaftLog.Server.KafkaApi.Forwarding;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Benchmarks;
 

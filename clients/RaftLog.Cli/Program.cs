@@ -1,5 +1,5 @@
-using RaftLog.Broker;
 using RaftLog.Cli;
+using RaftLog.Server.Launcher;
 
 StandardStreams.ReserveClosedDescriptors();
 using var signals = new StopSignals(ignoresSighup: false);

@@ -5,8 +5,8 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server;
+using RaftLog.Server.Cluster.Controller;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting.Control;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Testing;

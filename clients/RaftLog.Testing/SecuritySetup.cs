@@ -5,7 +5,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Testing;
 

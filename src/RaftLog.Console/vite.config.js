@@ -21,7 +21,7 @@ export default defineConfig({
     base: './',
     plugins: [fontLicenses],
     build: {
-        outDir: '../RaftLog.Server/Console/dist',
+        outDir: '../RaftLog.Server.AdminApi/Console/dist',
         emptyOutDir: true,
         target: ['chrome123', 'firefox128', 'safari17.5'],
         // The content security policy forbids data: URLs.

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Configs;
-using RaftLog.Server.Cluster;
-using RaftLog.Server.Hosting;
-using RaftLog.Server.Hosting.Control;
-using RaftLog.Server.Requests;
-using RaftLog.Storage.Disks;
 using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Cluster.Node;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server;
 

@@ -2,9 +2,11 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Protocol;
+using RaftLog.Server.Cluster.Health;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
-using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server;

@@ -1,4 +1,5 @@
 using System.Text;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Broker.Tests;
 

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Broker.Tests;
 

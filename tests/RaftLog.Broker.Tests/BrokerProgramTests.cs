@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Broker.Tests;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using RaftLog.Broker;
 using RaftLog.Server;
+using RaftLog.Server.Launcher;
 using RaftLog.Simulation;
 
 namespace RaftLog.Chaos;

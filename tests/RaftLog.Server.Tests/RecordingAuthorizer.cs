@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Protocol;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests;
 

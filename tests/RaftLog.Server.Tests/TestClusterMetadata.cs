@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
-using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Tests;
 

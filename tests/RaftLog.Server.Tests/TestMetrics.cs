@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using RaftLog.Protocol;
-using RaftLog.Server.Connections;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests;
 

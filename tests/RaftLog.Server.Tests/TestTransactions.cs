@@ -1,9 +1,9 @@
 using Prometheus;
-using RaftLog.Server.Cluster;
-using RaftLog.Server.ConsumerGroups;
-using RaftLog.Server.Coordinators;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Tests;
 

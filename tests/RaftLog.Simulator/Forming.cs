@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Logging;
-using RaftLog.Server.Cluster;
-using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting.Forming;
-using RaftLog.Storage.Node;
 using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster.Bootstrap;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Configuration;
+using RaftLog.Storage.Node;
 
 namespace RaftLog.Simulator;
 

@@ -33,7 +33,7 @@ trap 'rm -rf "$work"' EXIT
 
 is_current() {
   npm --prefix "$sources" run --silent build -- --outDir "$work/dist" --logLevel warn || return 1
-  diff -rq "$work/dist" "$sources/../RaftLog.Server/Console/dist" || { echo "Run 'npm run build' in src/RaftLog.Console."; return 1; }
+  diff -rq "$work/dist" "$sources/../RaftLog.Server.AdminApi/Console/dist" || { echo "Run 'npm run build' in src/RaftLog.Console."; return 1; }
 }
 
 {

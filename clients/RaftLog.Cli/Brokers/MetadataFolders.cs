@@ -1,5 +1,5 @@
 using System.Text.Json;
-using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Server.Cluster.Recovery;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
 

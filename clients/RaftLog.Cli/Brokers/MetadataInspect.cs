@@ -1,4 +1,4 @@
-using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Server.Cluster.Recovery;
 
 namespace RaftLog.Cli.Brokers;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Clusters;
 

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Explaining;
 

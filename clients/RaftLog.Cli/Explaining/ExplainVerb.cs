@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Explaining;
 

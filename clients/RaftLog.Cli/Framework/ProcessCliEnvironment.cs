@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
-using RaftLog.Broker;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli;
 

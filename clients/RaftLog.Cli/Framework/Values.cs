@@ -1,7 +1,7 @@
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
-using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Cli.Topics;
 

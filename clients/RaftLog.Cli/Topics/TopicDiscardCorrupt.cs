@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Asking;
-using RaftLog.Server.AdminApi.Explaining;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Health;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Topics;
 

@@ -1,5 +1,5 @@
 using RaftLog.Client.Reading;
-using Phrases = RaftLog.Server.AdminApi.Explaining.Phrases;
+using Phrases = RaftLog.Server.AdminApi.Health.Phrases;
 
 namespace RaftLog.Cli.Transactions;
 

@@ -1,4 +1,4 @@
-using RaftLog.Server.AdminApi.Explaining;
+using RaftLog.Server.AdminApi.Health;
 
 namespace RaftLog.Cli.Users;
 

@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Testing;
 

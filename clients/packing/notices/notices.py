@@ -13,7 +13,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 HERE = Path(__file__).resolve().parent
-CONSOLE = HERE / "../../../src/RaftLog.Server/Console/dist/licenses.txt"
+CONSOLE = HERE / "../../../src/RaftLog.Server.AdminApi/Console/dist/licenses.txt"
 
 # Licence and copyright of packages that have only a link to them: the licenseUrl of the nuspec, a file in the makers' repository.
 # HdrHistogram is in the public domain (CC0), and offered under BSD-2-Clause as well, which is taken here. K4os.Hash.xxHash has a

@@ -1,4 +1,5 @@
-using RaftLog.Server.Handlers;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Hosting;

@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Connections;
+using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Hosting;

@@ -13,14 +13,15 @@ using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Limits;
+using RaftLog.Server.KafkaApi.Connections;
+using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Requests;
 using RaftLog.Server.Security;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
+using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Hosting;
 

@@ -1,6 +1,6 @@
 using System.CommandLine.Parsing;
 using System.Text;
-using RaftLog.Broker;
+using RaftLog.Server.Launcher;
 
 namespace RaftLog.Cli.Tests;
 

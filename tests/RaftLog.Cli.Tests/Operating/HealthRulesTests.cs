@@ -1,6 +1,6 @@
 using RaftLog.Cli.Clusters;
 using RaftLog.Server.AdminApi.Health;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Cli.Tests.Operating;
 

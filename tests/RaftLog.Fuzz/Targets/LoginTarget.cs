@@ -6,7 +6,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Fuzz.Mutation;
 using RaftLog.Primitives;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Tests.Security;
 
 namespace RaftLog.Fuzz.Targets;

@@ -5,7 +5,7 @@ using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Fuzz.Mutation;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Fuzz.Targets;
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -1,5 +1,5 @@
 using System.Net;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -3,7 +3,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -3,10 +3,9 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Asking;
-using RaftLog.Server.AdminApi.Explaining;
-using RaftLog.Server.AdminApi.Shapes;
-using RaftLog.Server.AdminApi.Watching;
+using RaftLog.Server.AdminApi.Explain;
+using RaftLog.Server.AdminApi.Models;
+using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Tests.AdminApi;

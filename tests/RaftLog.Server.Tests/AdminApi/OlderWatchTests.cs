@@ -1,8 +1,8 @@
 using System.Text.Json;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Explaining;
-using RaftLog.Server.AdminApi.Watching;
+using RaftLog.Server.AdminApi.Explain;
+using RaftLog.Server.AdminApi.Sampling;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

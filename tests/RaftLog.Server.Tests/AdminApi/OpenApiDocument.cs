@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using System.Xml.Linq;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

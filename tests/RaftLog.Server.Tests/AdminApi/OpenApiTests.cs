@@ -15,7 +15,7 @@ public sealed partial class OpenApiTests(SharedCluster cluster)
     {
         var expected = new OpenApiDocument().Write();
 
-        ConfigurationReferenceTests.Rewrite(Path.Combine(Root, "src", "RaftLog.Server", "AdminApi", "openapi.json"), expected);
+        ConfigurationReferenceTests.Rewrite(Path.Combine(Root, "src", "RaftLog.Server.AdminApi", "openapi.json"), expected);
 
         Assert.True(expected == (await cluster.Api.SendAsync(ApiEndpoint.DocumentPath)).Text, "Run this test with RAFTLOG_REWRITE=1, and build again.");
     }

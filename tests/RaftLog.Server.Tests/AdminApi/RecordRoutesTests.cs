@@ -1,6 +1,6 @@
 using System.Text;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.Transactions;
 
 namespace RaftLog.Server.Tests.AdminApi;

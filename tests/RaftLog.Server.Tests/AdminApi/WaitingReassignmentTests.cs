@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.AdminApi;

@@ -3,8 +3,8 @@ using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using Prometheus;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
 using RaftLog.Server.Observability;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Cluster;

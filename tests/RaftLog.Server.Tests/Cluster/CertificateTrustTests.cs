@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using RaftLog.PeerProtocol;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Clusters;
 using static RaftLog.Server.Tests.Cluster.TlsHandshake;
 

@@ -1,8 +1,9 @@
 using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
-using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Tests.Cluster;
 

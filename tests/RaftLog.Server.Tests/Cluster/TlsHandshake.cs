@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using RaftLog.PeerProtocol;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Tests.Cluster;
 

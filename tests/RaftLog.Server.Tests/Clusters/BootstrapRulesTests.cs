@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using CsCheck;
 using RaftLog.Primitives;
-using RaftLog.Server.Hosting.Forming;
+using RaftLog.Server.Cluster.Bootstrap;
 using RaftLog.Storage.Node;
 
 namespace RaftLog.Server.Tests.Clusters;

@@ -1,5 +1,5 @@
+using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
 
 namespace RaftLog.Server.Tests.Clusters;
 

@@ -2,6 +2,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Server.Tests.Clusters;
 

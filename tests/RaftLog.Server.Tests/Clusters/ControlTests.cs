@@ -5,7 +5,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Raft;
-using RaftLog.Server.Hosting.Control;
+using RaftLog.Server.Cluster.Controller;
 
 namespace RaftLog.Server.Tests.Clusters;
 

@@ -2,7 +2,7 @@ using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Tests.AdminApi;
 using RaftLog.Server.Tests.Transactions;

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Cluster.Health;
 
 namespace RaftLog.Server.Tests.Clusters;
 

@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.Hosting.Control;
+using RaftLog.Server.Cluster.Controller;
 
 namespace RaftLog.Server.Tests.Clusters;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Configuration.DropIn;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Server.Tests.Clusters;

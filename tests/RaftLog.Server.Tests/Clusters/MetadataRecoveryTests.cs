@@ -1,7 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Server.Cluster.Recovery;
 using RaftLog.Simulation;
 using RaftLog.Storage.Node;
 

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using RaftLog.Primitives;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Cluster.Partitions;
 
 namespace RaftLog.Server.Tests.Clusters;
 

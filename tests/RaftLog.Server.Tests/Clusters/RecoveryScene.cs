@@ -4,7 +4,7 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.Hosting.Recovery;
+using RaftLog.Server.Cluster.Recovery;
 using RaftLog.Server.Tests.Handlers.Admin;
 using RaftLog.Simulation;
 

@@ -5,9 +5,9 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
-using RaftLog.Server.Hosting.Control;
 using RaftLog.Storage.Disks;
 using RaftLog.Testing;
 

@@ -2,7 +2,7 @@ using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Forwarding;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.Tests.Clusters;
 

@@ -1,5 +1,6 @@
 using CsCheck;
 using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
 
 namespace RaftLog.Server.Tests.Configuration;
 

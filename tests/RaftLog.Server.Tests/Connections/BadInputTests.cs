@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Connections;
 

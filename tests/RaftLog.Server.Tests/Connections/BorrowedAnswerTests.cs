@@ -2,7 +2,8 @@ using System.Buffers;
 using RaftLog.Net;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Connections;
 
@@ -54,7 +55,7 @@ public sealed class BorrowedAnswerTests
     {
         Apis = services =>
         [
-            .. Server.Handlers.ServedApis.Build(services).All.Select(api => api.Key == ApiKey.Fetch ? api with { Handler = lender } : api),
+            .. ServedApis.Build(services).All.Select(api => api.Key == ApiKey.Fetch ? api with { Handler = lender } : api),
         ],
     });
 

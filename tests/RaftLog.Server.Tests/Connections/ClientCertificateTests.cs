@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Cluster;
 using RaftLog.Server.Tests.Clusters;
 using RaftLog.Server.Tests.Configuration;

@@ -2,9 +2,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Hosting;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Cluster;
 using RaftLog.Server.Tests.Clusters;
 

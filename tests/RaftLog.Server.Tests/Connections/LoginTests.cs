@@ -2,8 +2,9 @@ using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.Tests.Connections;
 

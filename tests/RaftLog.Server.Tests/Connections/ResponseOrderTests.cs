@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
+using RaftLog.Server.Cluster.Limits;
 
 namespace RaftLog.Server.Tests.Connections;
 

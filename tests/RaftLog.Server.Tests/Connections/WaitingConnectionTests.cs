@@ -1,6 +1,7 @@
+using RaftLog.Server.Cluster.Health;
+using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Hosting;
-using RaftLog.Server.Limits;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Tests.Clusters;
 

@@ -4,8 +4,7 @@ using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Hosting;
-using RaftLog.Server.Hosting.Tls;
+using RaftLog.Server.Security.Tls;
 using RaftLog.Server.Tests.Cluster;
 using RaftLog.Server.Tests.Clusters;
 

@@ -2,7 +2,7 @@ using RaftLog.Coordination;
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;
 

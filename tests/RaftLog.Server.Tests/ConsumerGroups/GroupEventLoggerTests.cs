@@ -3,7 +3,7 @@ using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Tests.Clusters;
 using RaftLog.Storage.Disks;

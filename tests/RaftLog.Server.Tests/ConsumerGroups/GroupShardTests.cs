@@ -6,8 +6,8 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.ConsumerGroups;
-using RaftLog.Server.Coordinators;
+using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;

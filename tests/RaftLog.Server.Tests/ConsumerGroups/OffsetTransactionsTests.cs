@@ -5,7 +5,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Tests.Coordinators;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;

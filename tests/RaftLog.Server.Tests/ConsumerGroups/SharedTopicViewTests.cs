@@ -1,6 +1,6 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.ConsumerGroups;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.Tests.ConsumerGroups;
 

@@ -1,6 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
-using RaftLog.Server.Coordinators;
+using RaftLog.Server.CoordinatorRuntime;
 
 namespace RaftLog.Server.Tests.Coordinators;
 

@@ -1,6 +1,6 @@
 using RaftLog.Coordination;
 using RaftLog.Protocol;
-using RaftLog.Server.Coordinators;
+using RaftLog.Server.CoordinatorRuntime;
 
 namespace RaftLog.Server.Tests.Coordinators;
 

@@ -1,4 +1,4 @@
-using RaftLog.Server.Coordinators;
+using RaftLog.Server.CoordinatorRuntime;
 
 namespace RaftLog.Server.Tests.Coordinators;
 

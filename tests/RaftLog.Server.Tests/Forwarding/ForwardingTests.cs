@@ -1,12 +1,12 @@
+using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Forwarding;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Forwarding;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
 using RaftLog.Server.Tests.Handlers.Admin;
-using RaftLog.PeerProtocol;
 
 namespace RaftLog.Server.Tests.Forwarding;
 

@@ -1,7 +1,8 @@
 using System.Text;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Handlers;
 
@@ -91,7 +92,7 @@ public sealed class ApiTableTests
         {
             Apis = static services =>
             [
-                .. Server.Handlers.ServedApis.Build(services).All.Select(static api => api with { Handler = new Broken(api.Handler) }),
+                .. ServedApis.Build(services).All.Select(static api => api with { Handler = new Broken(api.Handler) }),
             ],
         };
         await using var broker = await TestBroker.StartAsync(options);

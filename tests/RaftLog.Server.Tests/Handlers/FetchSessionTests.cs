@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Fetching;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.KafkaApi.Fetch;
 
 namespace RaftLog.Server.Tests.Handlers;
 

@@ -1,8 +1,8 @@
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Fetching;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.KafkaApi.Fetch;
 
 namespace RaftLog.Server.Tests.Handlers;
 

@@ -1,7 +1,7 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Handlers;

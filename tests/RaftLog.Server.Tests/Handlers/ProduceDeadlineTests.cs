@@ -5,9 +5,9 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Time;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Producing;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Produce;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
 
 namespace RaftLog.Server.Tests.Handlers;
 

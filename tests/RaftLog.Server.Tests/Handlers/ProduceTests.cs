@@ -4,8 +4,8 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Producing;
+using RaftLog.Server.KafkaApi.Produce;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Handlers;
 

@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Security.Access;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.Handlers;
 

@@ -1,5 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Handlers;
 
@@ -82,7 +83,7 @@ public sealed class RequestLimitTests
         var rows = Enumerable.Range(0, 2000).Select(static i => new OffsetCommitRequest.Partition { PartitionIndex = i % 2, CommittedOffset = i });
         var request = new OffsetCommitRequest { Topics = [new() { Name = "t", Partitions = [.. rows] }] };
 
-        Server.Handlers.DuplicateResources.RemoveFrom(request);
+        DuplicateResources.RemoveFrom(request);
 
         Assert.Equal([1998L, 1999L], request.Topics[0].Partitions.Select(static row => row.CommittedOffset));
     }

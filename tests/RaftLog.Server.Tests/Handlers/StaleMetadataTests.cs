@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Handlers;
+using RaftLog.Server.KafkaApi.Handlers;
 
 namespace RaftLog.Server.Tests.Handlers;
 

@@ -1,8 +1,6 @@
 using RaftLog.Net;
 using RaftLog.Replication;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Fetching;
-using RaftLog.Server.Limits;
+using RaftLog.Server.Cluster.Limits;
 
 namespace RaftLog.Server.Tests.Limits;
 

@@ -1,5 +1,6 @@
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Limits;
 

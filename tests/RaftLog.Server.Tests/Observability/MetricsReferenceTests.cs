@@ -28,7 +28,7 @@ public partial class MetricsReferenceTests
     [Fact]
     public void Reference_includes_the_metrics_that_are_registered_on_demand()
     {
-        var declared = Directory.GetFiles(Path.Combine(RepositoryRoot(), "src", "RaftLog.Server"), "*.cs", SearchOption.AllDirectories)
+        var declared = Directory.GetFiles(Path.Combine(RepositoryRoot(), "src", "RaftLog.Server.Observability"), "*.cs", SearchOption.AllDirectories)
             .SelectMany(static file => MetricName().Matches(File.ReadAllText(file)))
             .Select(static match => match.Groups[1].Value)
             .ToList();

@@ -1,5 +1,5 @@
 using RaftLog.Coordination.Metadata;
-using RaftLog.Server.Quotas;
+using RaftLog.Server.KafkaApi.Quotas;
 
 namespace RaftLog.Server.Tests.Quotas;
 

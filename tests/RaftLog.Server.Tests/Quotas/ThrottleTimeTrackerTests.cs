@@ -1,5 +1,5 @@
-using RaftLog.Server.Connections;
-using RaftLog.Server.Quotas;
+using RaftLog.Server.KafkaApi.Quotas;
+using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.Tests.Quotas;
 

@@ -1,4 +1,4 @@
-using RaftLog.Server.Quotas;
+using RaftLog.Server.KafkaApi.Quotas;
 
 namespace RaftLog.Server.Tests.Quotas;
 

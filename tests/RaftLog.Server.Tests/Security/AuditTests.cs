@@ -3,9 +3,10 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Forwarding;
-using RaftLog.Server.Requests;
-using RaftLog.Server.Security.Audit;
+using RaftLog.Server.KafkaApi.Audit;
+using RaftLog.Server.KafkaApi.Forwarding;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Security;
@@ -107,7 +108,7 @@ public sealed class AuditTests
         var audit = new AuditTrail(bench.Log, bench.Time);
         for (var i = 0; i < 100; i++)
         {
-            var client = new Server.Connections.ClientIdentity("external", bench.Client.Address);
+            var client = new ClientIdentity("external", bench.Client.Address);
             client.RecordClientId($"client-{i}");
             audit.AuthenticationFailed(client, null, "it wants a mechanism that is not offered");
         }

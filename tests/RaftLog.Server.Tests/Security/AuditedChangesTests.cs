@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Security.Audit;
+using RaftLog.Server.KafkaApi.Audit;
 
 namespace RaftLog.Server.Tests.Security;
 

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Configs;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Security;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
 using RaftLog.Protocol;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
 using static RaftLog.Server.Tests.Security.LoginBench;
 
 namespace RaftLog.Server.Tests.Security;
@@ -161,7 +161,7 @@ public sealed class LoginTests : IDisposable
     public async Task Whoever_guesses_waits_longer_each_time_and_right_passwords_wait_as_well()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < Server.Security.Logins.AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
         var login = _bench.NewLogin();
         login.SelectMechanism(Plain, 1);
@@ -194,7 +194,7 @@ public sealed class LoginTests : IDisposable
     public async Task Connections_of_an_address_that_guesses_wait_side_by_side()
     {
         await _bench.SetAsync("alice", "secret");
-        for (var i = 0; i < Server.Security.Logins.AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
+        for (var i = 0; i < AuthenticationBackoff.FreeFailures; i++) await LogInAsync(_bench.NewLogin(), "alice", "wrong");
 
         Task<SaslTokenResponse>[] waiting = [.. Enumerable.Range(0, 5).Select(_ => LogInAsync(_bench.NewLogin(), "alice", "secret"))];
         Assert.All(waiting, static login => Assert.False(login.IsCompleted));

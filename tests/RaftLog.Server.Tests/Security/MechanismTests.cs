@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
 using static RaftLog.Server.Tests.Security.LoginBench;
 
 namespace RaftLog.Server.Tests.Security;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security.Authentication;
 
 namespace RaftLog.Server.Tests.Security;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Tests.Security;
 

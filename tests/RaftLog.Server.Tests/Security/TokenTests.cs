@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Security.Logins;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
 using static RaftLog.Server.Tests.Security.LoginBench;
 
 namespace RaftLog.Server.Tests.Security;

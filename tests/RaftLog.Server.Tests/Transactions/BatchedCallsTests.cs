@@ -5,9 +5,9 @@ using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.CoordinatorRuntime.Transactions;
 using RaftLog.Server.Tests.Cluster;
-using RaftLog.Server.Transactions;
 
 namespace RaftLog.Server.Tests.Transactions;
 

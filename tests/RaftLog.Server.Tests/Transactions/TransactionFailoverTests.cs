@@ -3,7 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Tests.Clusters;
 using RaftLog.Server.Tests.Handlers.Admin;
 using static RaftLog.Server.Tests.Transactions.TransactionRequests;

@@ -14,16 +14,17 @@ using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
 using RaftLog.Replication.Time;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.Connections;
-using RaftLog.Server.ConsumerGroups;
-using RaftLog.Server.Coordinators;
-using RaftLog.Server.Fetching;
-using RaftLog.Server.Handlers;
-using RaftLog.Server.Handlers.Admin;
-using RaftLog.Server.Quotas;
-using RaftLog.Server.Requests;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.CoordinatorRuntime.Transactions;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Handlers.Admin;
+using RaftLog.Server.KafkaApi.Quotas;
+using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
-using RaftLog.Server.Transactions;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.Handlers.Admin;
 

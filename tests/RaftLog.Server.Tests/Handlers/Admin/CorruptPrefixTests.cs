@@ -2,7 +2,7 @@ using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Records;
-using RaftLog.Server.AdminApi.Shapes;
+using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Tests.Clusters;
 using RaftLog.Server.Tests.Transactions;
 

@@ -1,5 +1,5 @@
 using RaftLog.Protocol;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.Security.Access;
 

@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.Handlers.Admin;
 using static RaftLog.Protocol.AclOperation;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Handlers;
+using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.Tests.Handlers.Admin;
 using RaftLog.Server.Tests.Transactions;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
-using RaftLog.Server.Security.Access;
+using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Tests.Security.Access;
 

@@ -5,10 +5,9 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Connections;
-using RaftLog.Server.Requests;
+using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
-using RaftLog.Server.Security.Access;
+using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Security.Access;

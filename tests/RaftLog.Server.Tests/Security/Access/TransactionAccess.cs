@@ -1,7 +1,7 @@
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
 using RaftLog.Server.Tests.ConsumerGroups;
 using RaftLog.Server.Tests.Transactions;
 using static RaftLog.Protocol.AclOperation;

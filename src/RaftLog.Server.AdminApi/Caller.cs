@@ -1,0 +1,51 @@
+using Microsoft.AspNetCore.Http;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.KafkaApi.Forwarding;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.AdminApi;
+
+/// <summary>An admin API caller, authorized by the same authorizer as Kafka requests. Scoped to one request; not thread-safe.</summary>
+internal sealed class Caller(ClientIdentity client, HandlerServices services)
+{
+    /// <summary>The admin API's <c>client.id</c> in quotas and the audit log.</summary>
+    internal const string ClientId = "raftlog-admin-api";
+
+    private RequestContext? _filterContext;
+
+    internal ClientIdentity Client => client;
+
+    /// <summary>
+    /// Log lines reveal users, addresses and resource names. Reading them requires Alter on the cluster, which already allows granting any ACL.
+    /// </summary>
+    internal bool CanReadLog() => IsAuthorized(AclOperation.Alter, AclResource.Cluster, IAuthorizer.ClusterName);
+
+    /// <summary>Checks access to a resource that is silently omitted from the response if denied.</summary>
+    internal bool IsAuthorized(AclOperation operation, AclResource resource, string name) =>
+        services.Authorizer.Allows(_filterContext ??= ContextFor(ApiKey.Metadata), operation, resource, name, OnDenial.Omit);
+
+    internal bool CanDescribeTopic(string topic) => IsAuthorized(AclOperation.Describe, AclResource.Topic, topic);
+
+    /// <summary>Requires access to an explicitly requested resource. A denial is audited under <paramref name="api"/>.</summary>
+    /// <exception cref="ApiException">The caller is not authorized.</exception>
+    internal void Require(ApiKey api, AclOperation operation, AclResource resource, string name)
+    {
+        if (services.Authorizer.Allows(ContextFor(api), operation, resource, name)) return;
+        var (code, resourceLabel) = resource switch
+        {
+            AclResource.Topic => (ErrorCode.TopicAuthorizationFailed, $"topic '{name}'"),
+            AclResource.Group => (ErrorCode.GroupAuthorizationFailed, $"group '{name}'"),
+            _ => (ErrorCode.ClusterAuthorizationFailed, "the cluster"),
+        };
+        throw new ApiException(StatusCodes.Status403Forbidden, code, $"Authorization failed: {client.Principal} lacks the permission {operation} on {resourceLabel}.");
+    }
+
+    /// <summary>Records a change or a failed attempt in the audit log.</summary>
+    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => services.Audit?.Changed(ContextFor(api), resource, change, outcome);
+
+    private RequestContext ContextFor(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
+}

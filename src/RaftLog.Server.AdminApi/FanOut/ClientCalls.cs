@@ -1,0 +1,137 @@
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.KafkaApi.Forwarding;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Requests;
+
+namespace RaftLog.Server.AdminApi.FanOut;
+
+/// <summary>
+/// Sends a Kafka request to a broker on behalf of the admin API's caller, so the same ACLs, quotas and validation apply as for a Kafka client. The
+/// request and response are encoded by <see cref="ForwardedRequest"/>.
+/// </summary>
+internal sealed class ClientCalls
+{
+    /// <summary>The timeout passed to the handler in mutating requests.</summary>
+    internal const int ChangeTimeoutMs = 10_000;
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ChangeTimeout = TimeSpan.FromMilliseconds(ChangeTimeoutMs) + ReadTimeout;
+
+    /// <summary>
+    /// The maximum throttle delay. With no connection to mute, throttling delays the response instead, and must stay below the request timeout.
+    /// </summary>
+    private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
+
+    private readonly HandlerServices _services;
+    private readonly ApiTable _apis;
+    private readonly AdminPeerCall _peerCall;
+
+    internal ClientCalls(HandlerServices services, ApiTable apis, IPeerCalls peers, PeerCallDispatcher calls)
+    {
+        (_services, _apis) = (services, apis);
+        _peerCall = new AdminPeerCall(PeerCallKind.HandleAsClient, HandleAsync, services.Cluster.SelfId, peers, services.Time);
+        _peerCall.Register(calls);
+    }
+
+    /// <summary>Sends a read-only request.</summary>
+    /// <exception cref="ApiException">The broker does not respond.</exception>
+    internal Task<TResponse> QueryAsync<TResponse>(ApiRequest apiRequest, NodeId broker, IWireMessage request, short version)
+        where TResponse : class, IKafkaMessage<TResponse> => CallAsync<TResponse>(apiRequest.Caller, broker, request, version, ReadTimeout, apiRequest.Aborted);
+
+    /// <summary>Sends a mutating request and records its outcome in the audit log, even if the caller has disconnected.</summary>
+    /// <param name="caller">The caller that requested the change.</param>
+    /// <param name="broker">The broker that handles the request.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="version">The API version.</param>
+    /// <param name="audit">The resource and the change, for the audit log.</param>
+    /// <param name="outcomeOf">Extracts the error code from the response.</param>
+    /// <exception cref="ApiException">The broker does not respond. It may have applied the change.</exception>
+    internal async Task<TResponse> ChangeAsync<TResponse>(
+        Caller caller, NodeId broker, IWireMessage request, short version, (string Resource, string Change) audit, Func<TResponse, ErrorCode> outcomeOf)
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        try
+        {
+            var response = await CallAsync<TResponse>(caller, broker, request, version, ChangeTimeout, CancellationToken.None);
+            caller.Audit(TResponse.Api, audit.Resource, audit.Change, outcomeOf(response));
+            return response;
+        }
+        catch (ApiException e)
+        {
+            caller.Audit(TResponse.Api, audit.Resource, audit.Change, e.Code);
+            throw new ApiException(e.Status, e.Code, $"The change may or may not have been made. {e.Message}");
+        }
+    }
+
+    private async Task<TResponse> CallAsync<TResponse>(
+        Caller caller, NodeId broker, IWireMessage request, short version, TimeSpan timeout, CancellationToken cancellationToken)
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        var header = new RequestHeader { RequestApiKey = TResponse.Api, RequestApiVersion = version, ClientId = Caller.ClientId };
+        var responseBytes = await _peerCall.SendAsync(broker, Encode(caller, header, request), timeout, cancellationToken);
+        return (TResponse)ForwardedRequest.ReadResponse(responseBytes, TResponse.Api, version).Response;
+    }
+
+    private static ReadOnlyMemory<byte> Encode(Caller caller, RequestHeader header, IWireMessage request)
+    {
+        try
+        {
+            return ForwardedRequest.Write(caller.Client, header, request);
+        }
+        catch (MessageNotEncodableException e)
+        {
+            throw ApiException.Invalid($"The request cannot be encoded in the Kafka protocol: {e.Message}");
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> HandleAsync(ReadOnlyMemory<byte> call)
+    {
+        var (client, header, request) = ForwardedRequest.Read(call);
+        if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
+        var slot = new SingleResponseQueue();
+        var context = new RequestContext(slot, client, header, _services.Time);
+        if (_services.Quotas.AreSet) _services.Quotas.RecordReceived(context, call.Length);
+        api.Handler.Handle(context, request);
+        await slot.Completion;
+        ReadOnlyMemory<byte> responseBytes;
+        try
+        {
+            responseBytes = ForwardedRequest.WriteResponse(context, context.Response ?? throw new PeerCallException($"{header.RequestApiKey} produced no response."));
+        }
+        finally
+        {
+            context.Release(); // a fetch response holds log buffers
+        }
+
+        if (slot.ThrottleTime > TimeSpan.Zero) await Task.Delay(slot.ThrottleTime, _services.Time);
+        return responseBytes;
+    }
+
+    /// <summary>A response queue for a single request, used in place of a connection.</summary>
+    private sealed class SingleResponseQueue : IResponseQueue
+    {
+        private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal Task Completion => _completion.Task;
+
+        internal TimeSpan ThrottleTime { get; private set; }
+
+        public void Completed(RequestContext request) => _completion.TrySetResult();
+
+        public void Retain(long bytes)
+        {
+            // The response is copied immediately.
+        }
+
+        public TimeSpan Mute(TimeSpan duration)
+        {
+            var before = ThrottleTime;
+            ThrottleTime = TimeSpan.FromTicks(Math.Clamp(duration.Ticks, before.Ticks, ThrottleMax.Ticks));
+            return ThrottleTime - before;
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Buffers;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Server.AdminApi.Models;
+
+namespace RaftLog.Server.AdminApi.Resources;
+
+/// <summary>
+/// Scans one fetch response, skipping transaction markers and aborted records as a consumer does. Afterwards <see cref="Found"/> holds every match
+/// from <see cref="Start"/> to <see cref="End"/>; that range is narrowed to at most one page of matches.
+/// </summary>
+/// <param name="query">The record query.</param>
+/// <param name="partition">The partition that was fetched.</param>
+/// <param name="from">The offset that was fetched.</param>
+/// <param name="end">The exclusive end offset of the scan.</param>
+internal sealed class RecordWindow(RecordQuery query, int partition, long from, long end)
+{
+    /// <summary>No new batch is started after this many decompressed bytes, since a small fetch can expand enormously.</summary>
+    private const int BytesMax = 4 << 20;
+
+    private const int HeadersMax = 100;
+
+    /// <summary>The matching records, by ascending offset.</summary>
+    internal Queue<StoredRecord> Found { get; } = [];
+
+    /// <summary>The first offset of the scanned range.</summary>
+    internal long Start { get; private set; } = from;
+
+    /// <summary>The exclusive end offset of the scanned range.</summary>
+    internal long End { get; private set; } = from;
+
+    /// <summary>The timestamp of the last scanned record in query order, or null if none was scanned.</summary>
+    internal long? LastScannedTimestamp { get; private set; }
+
+    internal long Records { get; private set; }
+
+    /// <summary>The decompressed size of the scanned batches.</summary>
+    internal long Bytes { get; private set; }
+
+    private bool IsFull => !query.IsNewestFirst && Found.Count == query.Limit;
+
+    /// <param name="fetched">The partition's fetch response.</param>
+    /// <param name="logStart">The partition's first offset, which may be within a batch.</param>
+    /// <param name="decompressedBytesMax">The maximum decompressed size of one batch.</param>
+    /// <exception cref="ApiException">A batch cannot be read.</exception>
+    internal void Scan(FetchResponse.PartitionData fetched, long logStart, int decompressedBytesMax)
+    {
+        var aborted = new Queue<FetchResponse.AbortedTransaction>((fetched.AbortedTransactions ?? []).OrderBy(static each => each.FirstOffset));
+        HashSet<long> aborting = [];
+        var rest = fetched.Records.Bytes.Span;
+        while (End < end && Bytes < BytesMax && !IsFull && RecordBatch.ReadFrame(rest, out var length) == OperationStatus.Done)
+        {
+            var batch = rest[..length];
+            rest = rest[length..];
+            var header = new RecordBatchHeader(batch);
+
+            // When reading backwards, include the first batch's records below the fetch offset: they are needed next and already fetched.
+            if (query.IsNewestFirst && Bytes == 0) Start = Math.Max(logStart, Math.Min(Start, header.BaseOffset.Value));
+            End = Math.Min(end, header.LastOffset.Value + 1);
+            while (aborted.TryPeek(out var next) && next.FirstOffset <= header.LastOffset.Value) aborting.Add(aborted.Dequeue().ProducerId);
+            if (header.IsControl) aborting.Remove(header.ProducerId);
+            if (header.IsControl || header.BaseOffset.Value >= end || (header.IsTransactional && aborting.Contains(header.ProducerId))) Bytes += length;
+            else Scan(batch, decompressedBytesMax);
+        }
+    }
+
+    private void Scan(ReadOnlySpan<byte> batch, int decompressedBytesMax)
+    {
+        using var reader = new RecordBatchReader(batch, decompressedBytesMax);
+        var header = reader.Header;
+        var records = reader.Records;
+        Bytes += RecordBatchHeader.Bytes + reader.Block.Length;
+        while (!IsFull && records.MoveNext())
+        {
+            var record = records.Current;
+            var offset = header.BaseOffset.Value + record.OffsetDelta;
+            if (offset < Start || offset >= end) continue;
+            var timestamp = header.TimestampType == TimestampType.LogAppendTime ? header.MaxTimestamp : unchecked(header.BaseTimestamp + record.TimestampDelta);
+            Records++;
+            if (!query.IsNewestFirst || LastScannedTimestamp is null) LastScannedTimestamp = timestamp;
+            if (Matches(record)) AddMatch(new StoredRecord(partition, offset, timestamp, Truncate(record.Key), Truncate(record.Value), HeadersOf(record), record.HeadersCount));
+        }
+
+        if (reader.Fault != RecordFault.None || records.Fault != RecordFault.None)
+            throw ApiException.Of(ErrorCode.CorruptMessage, $"The batch at offset {header.BaseOffset.Value} of partition {partition} cannot be read");
+    }
+
+    private void AddMatch(StoredRecord record)
+    {
+        Found.Enqueue(record);
+        if (IsFull) End = record.Offset.Value + 1;
+        if (Found.Count <= query.Limit) return;
+        Start = Found.Dequeue().Offset.Value + 1;
+        LastScannedTimestamp = Found.Peek().Timestamp.Value;
+    }
+
+    private bool Matches(in RecordView record)
+    {
+        if (query.Search is not { } search || Contains(record.Key.Span, search) || Contains(record.Value.Span, search)) return true;
+        foreach (var header in record.Headers)
+        {
+            if (Contains(header.Key, search) || Contains(header.Value.Span, search)) return true;
+        }
+
+        return false;
+    }
+
+    private static bool Contains(ReadOnlySpan<byte> bytes, byte[] search)
+    {
+        if (bytes.Length < search.Length) return false;
+        var folded = ArrayPool<byte>.Shared.Rent(bytes.Length);
+        RecordQuery.ToLowerAscii(bytes, folded);
+        var isFound = folded.AsSpan(0, bytes.Length).IndexOf(search) >= 0;
+        ArrayPool<byte>.Shared.Return(folded);
+        return isFound;
+    }
+
+    private List<StoredHeader> HeadersOf(in RecordView record)
+    {
+        List<StoredHeader> headers = [];
+        foreach (var header in record.Headers)
+        {
+            if (headers.Count == HeadersMax) break;
+            headers.Add(new StoredHeader(Truncate(header.Key), Truncate(header.Value)));
+        }
+
+        return headers;
+    }
+
+    private StoredBytes? Truncate(NullableBytes bytes) => bytes.IsNull ? null : Truncate(bytes.Span);
+
+    private StoredBytes Truncate(ReadOnlySpan<byte> bytes) => new(bytes[..Math.Min(bytes.Length, query.ValueBytesMax)].ToArray(), bytes.Length, bytes.Length > query.ValueBytesMax);
+}

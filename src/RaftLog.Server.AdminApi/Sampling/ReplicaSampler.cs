@@ -1,0 +1,75 @@
+using RaftLog.Primitives;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Taps;
+
+namespace RaftLog.Server.AdminApi.Sampling;
+
+/// <summary>Samples one replica at the start and end of the observation window.</summary>
+internal sealed class ReplicaSampler(HandlerServices services, Partition partition, long? readFrom, ReplicaInspection first)
+{
+    private readonly ReplicaStats _before = ReplicaStats.Of(partition);
+    private volatile NextRecord? _unread;
+
+    /// <summary>Takes the first sample of each requested partition that is open on this broker.</summary>
+    internal static Task<ReplicaSampler[]> BeginAsync(HandlerServices services, ObservationRequest request)
+    {
+        List<Task<ReplicaSampler>> samplers = [];
+        foreach (var requested in request.Partitions)
+        {
+            if (services.Partitions.TryGet(requested.Id.Group, out var open)) samplers.Add(BeginAsync(open, requested.ReadFrom));
+        }
+
+        return Task.WhenAll(samplers);
+
+        async Task<ReplicaSampler> BeginAsync(Partition open, long? from) => new(services, open, from, await open.InspectAsync());
+    }
+
+    /// <summary>
+    /// Finds the group's next record in one partition at a time, until <paramref name="windowEnd"/> completes. The remaining partitions stay unknown.
+    /// </summary>
+    internal static async Task FindUnreadAsync(IEnumerable<ReplicaSampler> samplers, Task windowEnd)
+    {
+        foreach (var sampler in samplers.TakeWhile(_ => !windowEnd.IsCompleted)) await Task.WhenAny(sampler.FindUnreadAsync(), windowEnd);
+    }
+
+    /// <summary>Takes the second sample.</summary>
+    internal async Task<ReplicaObservation> EndAsync(TrafficTap tap)
+    {
+        var last = await partition.InspectAsync();
+        var (after, leader) = (ReplicaStats.Of(partition), partition.Status.Leader);
+        return new ReplicaObservation(PartitionId.Of(partition.Id), after)
+        {
+            Detail = partition.Corruption?.Problem,
+            Leader = leader.IsNone ? null : leader.Value,
+            Terms = after.Term - _before.Term,
+            Growth = Math.Max(0, after.Bytes - _before.Bytes),
+            IsDiskStalled = first.AckableIndex < first.LastIndex && last.AckableIndex == first.AckableIndex && last.LastIndex >= first.LastIndex,
+            Led = !last.Leads ? null : new LeaderObservation(
+                [.. last.InSync.Select(static node => node.Value)],
+                partition.InSyncReplicasMin,
+                IsStalled: first.Leads && after.HighWatermark < _before.End,
+                first.IsCatchUpThrottled || last.IsCatchUpThrottled ? Math.Max(1, last.Reassignments) : null,
+                after.Stable == _before.Stable && after.Stable < _before.HighWatermark ? await FindOpenTransactionAsync() : null,
+                _unread,
+                tap.ListReaders(partition.Id))
+            {
+                AwaitedVoters = [.. last.AwaitedVoters.Select(static node => node.Value)],
+            },
+        };
+    }
+
+    private async Task FindUnreadAsync()
+    {
+        if (readFrom is { } from && first.Leads) _unread = await NextRecordSearch.RunAsync(services, partition, new Offset(from));
+    }
+
+    private async Task<OpenTransaction?> FindOpenTransactionAsync()
+    {
+        var open = from producer in await partition.DescribeProducersAsync()
+                   where producer.TransactionFirstOffset is not null
+                   select new OpenTransaction(
+                       producer.ProducerId, producer.TransactionFirstOffset.GetValueOrDefault().Value, TimeSpan.FromMilliseconds(Math.Max(0, services.NowMs - producer.LastTimestampMs)));
+        return open.MinBy(static each => each.Offset);
+    }
+}

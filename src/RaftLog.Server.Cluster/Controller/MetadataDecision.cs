@@ -1,0 +1,62 @@
+using System.Buffers;
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Replicas;
+
+namespace RaftLog.Server.Cluster.Controller;
+
+/// <summary>One controller request. It is decided on the metadata group's pump and completes when its records are committed.</summary>
+internal sealed class MetadataDecision<TResult>(
+    MetadataMachine machine, PayloadPool payloads, Func<MetadataMachine, Decision<TResult>> decide, ILogger logger) : ReplicatedCommand
+{
+    private readonly TaskCompletionSource<TResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TResult _result = default!; // set by Decide, read only after it
+    private bool _hasFailed;
+
+    /// <summary>The result. Faults with <see cref="MetadataUnavailableException"/> if this broker cannot decide.</summary>
+    internal Task<TResult> Task => _completion.Task;
+
+    /// <inheritdoc/>
+    protected override Payload? Decide(long nowMs)
+    {
+        try
+        {
+            var decision = decide(machine);
+            _result = decision.Result;
+            if (decision.Records.IsEmpty) return null;
+            var bytes = new ArrayBufferWriter<byte>();
+            MetadataRecordCodec.Write(bytes, decision.Records);
+            return payloads.Copy(bytes.WrittenSpan);
+        }
+#pragma warning disable CA1031 // Deciding changes no state. An exception must not crash this controller, and then each successor on retry.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            ControllerLog.Undecidable(logger, e);
+            _hasFailed = true;
+            return null;
+        }
+    }
+
+    /// <inheritdoc/>
+    protected override void Completed(CommandOutcome outcome)
+    {
+        if (outcome == CommandOutcome.Committed && !_hasFailed)
+        {
+            _completion.TrySetResult(_result);
+            return;
+        }
+
+        var error = outcome switch
+        {
+            CommandOutcome.Committed => ErrorCode.UnknownServerError,
+            CommandOutcome.NotLeader => ErrorCode.NotController,
+            CommandOutcome.StorageError => ErrorCode.KafkaStorageError,
+            CommandOutcome.Closed => ErrorCode.NotController,
+            _ => throw new InvariantBrokenException($"Unknown outcome {outcome}."),
+        };
+        _completion.TrySetException(new MetadataUnavailableException(error));
+    }
+}

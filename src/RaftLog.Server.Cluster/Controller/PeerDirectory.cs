@@ -1,0 +1,103 @@
+using System.Collections.Immutable;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Replication;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Configuration;
+
+namespace RaftLog.Server.Cluster.Controller;
+
+/// <summary>
+/// The other brokers and their addresses. In order of precedence, the sources are the configured seeds, the registered brokers, and brokers learned
+/// from peers. Pushes changes to the network and the Raft groups.
+/// </summary>
+internal sealed class PeerDirectory
+{
+    private readonly NodeId _self;
+    private readonly IPeerNetwork _network;
+    private readonly ReplicationHost _host;
+    private readonly ImmutableDictionary<NodeId, PeerEndpoint> _seeds;
+    private readonly Lock _gate = new();
+    private ImmutableDictionary<NodeId, PeerEndpoint> _peers;
+    private ImmutableDictionary<NodeId, PeerEndpoint> _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
+    private MetadataImage _image = MetadataImage.Empty;
+
+    internal PeerDirectory(NodeId self, ClusterOptions options, IPeerNetwork network, ReplicationHost host)
+    {
+        (_self, _network, _host) = (self, network, host);
+        _seeds = options.Seeds.Where(s => s.Id != self.Value).ToImmutableDictionary(static s => new NodeId(s.Id), static s =>
+        {
+            var (name, port) = HostAddress.Split(s.Address);
+            return new PeerEndpoint(name, port);
+        });
+        _peers = _seeds;
+    }
+
+    /// <summary>The other brokers; any thread.</summary>
+    internal IEnumerable<NodeId> Others => Volatile.Read(ref _peers).Keys;
+
+    /// <summary>Passes the configured seeds to the network, so that RPCs work before any metadata is available.</summary>
+    internal void ConnectToSeeds() => _network.SetPeers(_seeds);
+
+    /// <summary>Enables failure detection for the peers, which allows Raft groups to quiesce.</summary>
+    internal void StartFailureDetection() => _host.SetPeers([.. Others]);
+
+    /// <summary>Updates the peers from the registered brokers. Thread-safe.</summary>
+    internal void ApplyMetadata(MetadataImage image)
+    {
+        lock (_gate)
+        {
+            _image = image;
+            _discovered = _discovered.RemoveRange(image.Brokers.Values.Select(static broker => broker.Id));
+            Update();
+        }
+    }
+
+    /// <summary>
+    /// Adds brokers learned from a peer. Each entry lasts until the local metadata contains that broker or catches up with the controller.
+    /// Thread-safe.
+    /// </summary>
+    internal void AddDiscovered(IEnumerable<BrokerImage> brokers)
+    {
+        lock (_gate)
+        {
+            foreach (var broker in brokers)
+            {
+                if (broker.Id != _self && broker.Peer is { } endpoint && !_image.TryGetBroker(broker.Id, out _)) _discovered = _discovered.SetItem(broker.Id, endpoint);
+            }
+
+            Update();
+        }
+    }
+
+    /// <summary>
+    /// Drops the brokers learned from peers. Called once the local metadata is current, so any broker missing from it has left. Thread-safe.
+    /// </summary>
+    internal void ClearDiscovered()
+    {
+        lock (_gate)
+        {
+            if (_discovered.IsEmpty) return;
+            _discovered = ImmutableDictionary<NodeId, PeerEndpoint>.Empty;
+            Update();
+        }
+    }
+
+    private void Update()
+    {
+        var peers = _seeds.ToBuilder();
+        foreach (var broker in _image.Brokers.Values)
+        {
+            // Configured addresses take precedence, because operators use them to correct an address.
+            if (broker.Id != _self && broker.Peer is { } endpoint) peers.TryAdd(broker.Id, endpoint);
+        }
+
+        foreach (var (broker, endpoint) in _discovered) peers.TryAdd(broker, endpoint);
+        var isSame = peers.Count == _peers.Count && peers.All(p => _peers.TryGetValue(p.Key, out var known) && known == p.Value);
+        if (isSame) return;
+        var changed = peers.ToImmutable();
+        Volatile.Write(ref _peers, changed);
+        _network.SetPeers(changed);
+        _host.SetPeers([.. changed.Keys]);
+    }
+}

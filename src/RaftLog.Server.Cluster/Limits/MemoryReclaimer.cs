@@ -1,0 +1,105 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Net;
+using RaftLog.Primitives;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Server.Cluster.Limits;
+
+/// <summary>
+/// Returns memory to the operating system after a burst, and when the budget is nearly used. The garbage collector would not: it runs only on allocation,
+/// and does not know the <c>memory</c> key.
+/// </summary>
+internal sealed class MemoryReclaimer : IDisposable
+{
+    private const long KeptBufferBytes = 8 << 20;
+    private const long ReclaimedBytesMin = 16 << 20;
+    private const int WindowIntervals = 10;
+
+    /// <summary>Allocations in one interval above which the broker counts as busy.</summary>
+    private const long BusyBytesMin = 256 << 10;
+    private const int QuietIntervalsMin = 3;
+
+    /// <summary>A collection is repeated once after this many quiet intervals: memory that was still in use, such as compaction's key map, is garbage by then.</summary>
+    private const int SettledIntervals = 15;
+
+    /// <summary>A compacting collection stops all threads. With more small objects than this, the pause would come near the election timeout.</summary>
+    private const long CompactedBytesMax = 64 << 20;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly PayloadPool _buffers;
+    private readonly TailCacheBudget _tailCache;
+    private readonly SocketBlockPool _socketBlocks;
+    private readonly long? _budget;
+    private readonly bool _ownsProcess;
+    private readonly ILogger _logger;
+    private readonly ITimer _timer;
+    private long _allocated;
+    private long _residentAfterCollection = Environment.WorkingSet;
+    private int _quietIntervals;
+    private long _pooledPeak;
+    private long _usedInWindow;
+    private int _intervals;
+    private bool _isRepeatDue;
+
+    /// <param name="buffers">The record buffers.</param>
+    /// <param name="tailCache">The cache of recently appended entries.</param>
+    /// <param name="socketBlocks">The buffers of socket pipes.</param>
+    /// <param name="budget">The broker's budget.</param>
+    /// <param name="ownsProcess">False inside an application, whose garbage collector the broker leaves alone.</param>
+    /// <param name="logger">Gets a warning when the budget is exceeded.</param>
+    internal MemoryReclaimer(
+        PayloadPool buffers, TailCacheBudget tailCache, SocketBlockPool socketBlocks, MemoryBudget budget, bool ownsProcess, ILogger logger)
+    {
+        (_buffers, _socketBlocks, _budget, _ownsProcess, _logger) = (buffers, socketBlocks, budget.Bytes, ownsProcess, logger);
+        _tailCache = tailCache;
+        _timer = TimeProvider.System.CreateTimer(static state => ((MemoryReclaimer)state!).Run(), this, Interval, Interval);
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Run()
+    {
+        var hasShrunk = TrimUnusedBuffers();
+        if (!_ownsProcess) return;
+        var allocated = GC.GetTotalAllocatedBytes();
+        _quietIntervals = allocated - _allocated < BusyBytesMin ? _quietIntervals + 1 : 0;
+        _allocated = allocated;
+        var resident = Environment.WorkingSet;
+        var growth = resident - _residentAfterCollection;
+        var hasBecomeQuiet = _quietIntervals == QuietIntervalsMin && growth > ReclaimedBytesMin;
+        var isNearBudget = resident > _budget / 8 * 7 && growth > resident / 16;
+        var hasSettled = _isRepeatDue && _quietIntervals >= SettledIntervals;
+        if (!hasShrunk && !hasBecomeQuiet && !isNearBudget && !hasSettled) return;
+        (_isRepeatDue, _quietIntervals) = (!hasSettled, 0);
+
+        // After a burst the cached entries are scattered, and each keeps a whole slab alive. Late readers use the page cache.
+        if (hasSettled) _tailCache.EvictDownTo(0);
+        Collect();
+    }
+
+    /// <summary>At the end of each window, trims the buffer pool to that window's peak usage.</summary>
+    /// <returns>True when less than half of the pool's peak was in use throughout the window.</returns>
+    private bool TrimUnusedBuffers()
+    {
+        var pooled = _buffers.AllocatedBytes;
+        var used = pooled - _buffers.RetainedBytes;
+        (_pooledPeak, _usedInWindow) = (Math.Max(_pooledPeak, pooled), Math.Max(_usedInWindow, used));
+        if (++_intervals < WindowIntervals) return false;
+        var needed = _usedInWindow;
+        (_usedInWindow, _intervals) = (0, 0);
+        _buffers.Trim(KeptBufferBytes + needed - used);
+        return _pooledPeak > 2 * needed && _pooledPeak - _buffers.AllocatedBytes > ReclaimedBytesMin;
+    }
+
+    private void Collect()
+    {
+        _buffers.Trim(keptBytes: 0);
+        _socketBlocks.Trim();
+        _pooledPeak = 0;
+        var compacts = GC.GetGCMemoryInfo().GenerationInfo[GC.MaxGeneration].SizeAfterBytes <= CompactedBytesMax;
+        GC.Collect(GC.MaxGeneration, compacts ? GCCollectionMode.Aggressive : GCCollectionMode.Forced, blocking: compacts, compacting: compacts);
+        _residentAfterCollection = Environment.WorkingSet;
+        if (_residentAfterCollection > _budget) Log.MemoryBudgetExceeded(_logger, _residentAfterCollection >> 20, _budget.Value >> 20);
+    }
+}

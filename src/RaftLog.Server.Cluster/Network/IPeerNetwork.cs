@@ -1,0 +1,37 @@
+using Microsoft.AspNetCore.Connections;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.PeerProtocol;
+
+namespace RaftLog.Server.Cluster.Network;
+
+/// <summary>Carries all inter-broker traffic. Thread-safe.</summary>
+internal interface IPeerNetwork : IPeerTransport, IPeerCalls, IAsyncDisposable
+{
+    /// <summary>The other brokers that are connected, in no particular order.</summary>
+    IReadOnlyCollection<NodeId> Connected { get; }
+
+    /// <summary>The status of the links to other brokers. A broker that is not listed is unreachable.</summary>
+    IReadOnlyList<LinkStatus> Links => [.. Connected.Select(static broker => new LinkStatus(broker.Value, IsUp: true, RoundTrip: null, Failure: null))];
+
+    /// <summary>The number of messages dropped since startup because a connection was down or a queue was full.</summary>
+    long MessagesDropped { get; }
+
+    /// <summary>Starts delivering incoming traffic to <paramref name="receiver"/> and <paramref name="calls"/>. Called once.</summary>
+    void Start(IPeerReceiver receiver, IPeerCallHandler calls);
+
+    /// <summary>Sets the peers and their addresses. Peers that are no longer listed are disconnected.</summary>
+    void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers);
+
+    /// <summary>
+    /// Completes when every current peer has responded or has failed its first connection attempt. By then, any reachable peer that remembers a newer
+    /// generation of this broker's data directory has reported it.
+    /// </summary>
+    Task WaitForFirstContactAsync() => Task.CompletedTask;
+
+    /// <summary>Sets the cluster id once it is known. Until then the network carries only RPCs.</summary>
+    void BindToCluster(string clusterId);
+
+    /// <summary>Serves an inbound peer connection until it closes.</summary>
+    Task OnConnectedAsync(ConnectionContext connection);
+}

@@ -1,0 +1,12 @@
+using RaftLog.Primitives;
+using RaftLog.PeerProtocol;
+
+namespace RaftLog.Server.Cluster.Network;
+
+/// <summary>The RPC client of a standalone broker. Every call fails.</summary>
+internal sealed class NoPeerCalls : IPeerCalls
+{
+    /// <inheritdoc/>
+    public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+        Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("this broker is standalone"));
+}

@@ -1,0 +1,91 @@
+namespace RaftLog.Server.Cluster.Network;
+
+/// <summary>The kinds of inter-broker RPC. The numbers are part of the wire format and are never reused.</summary>
+/// <remarks>
+/// A kind's request and response formats never change, because two releases interoperate during an upgrade. A new format needs a new kind, and the
+/// old kind stays supported. Brokers send the new kind only once the format level guarantees that every broker supports it.
+/// </remarks>
+internal enum PeerCallKind : byte
+{
+    /// <summary>Not a call.</summary>
+    None = 0,
+
+    /// <summary>Bootstrap: returns the seed's identity and how its cluster was formed.</summary>
+    DescribeSeed = 1,
+
+    /// <summary>Returns the metadata leader known to the receiver.</summary>
+    FindController = 2,
+
+    /// <summary>Stores the generation of the caller's data directory on the receiver. Earlier releases reject it, which is harmless.</summary>
+    RememberAge = 3,
+
+    /// <summary>Returns the registered brokers known to the receiver, with their addresses. Earlier releases reject it, which is harmless.</summary>
+    ListBrokers = 4,
+
+    /// <summary>Exchanges metadata terms, to detect a metadata recovery (ADR 0030). Earlier releases reject it.</summary>
+    CompareMetadataHistory = 5,
+
+    /// <summary>To the controller: register a broker.</summary>
+    RegisterBroker = 16,
+
+    /// <summary>To the controller: a broker heartbeat.</summary>
+    BrokerHeartbeat = 17,
+
+    /// <summary>To the controller: allocate a block of producer ids.</summary>
+    AllocateProducerIds = 18,
+
+    /// <summary>To the controller: auto-create topics that clients requested.</summary>
+    AutoCreateTopics = 19,
+
+    /// <summary>To the controller: create a coordinator's internal topic.</summary>
+    CreateInternalTopic = 20,
+
+    /// <summary>To the controller: a broker has applied deletions.</summary>
+    ConfirmTopicDeletions = 21,
+
+    /// <summary>To the controller: leaders report their partitions' leadership, ISR and membership.</summary>
+    ReportPartitions = 22,
+
+    /// <summary>
+    /// To the controller: confirm with a quorum that its metadata is current. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// </summary>
+    ConfirmMetadata = 23,
+
+    /// <summary>To the controller: a forwarded Kafka request that only the controller can handle.</summary>
+    ForwardRequest = 32,
+
+    /// <summary>To a leader: transfer partition leadership to other replicas.</summary>
+    TransferLeadership = 33,
+
+    /// <summary>To a leader: return the high watermarks of partitions.</summary>
+    ReadPartitionEnds = 34,
+
+    /// <summary>
+    /// Describes the receiver's replicas of the given partitions. Requires <see cref="Coordination.Configs.ClusterFeatures.UncleanElectionLevel"/>.
+    /// </summary>
+    DescribeReplicas = 35,
+
+    /// <summary>To a leader: append broker-generated records. Earlier releases reject it, and the records stay queued.</summary>
+    AppendOwnRecords = 36,
+
+    /// <summary>
+    /// To a coordinator: verify that partitions are in their transactions, or add them. Requires
+    /// <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.
+    /// </summary>
+    JoinTransactions = 37,
+
+    /// <summary>To a leader: append transaction markers. Requires <see cref="Coordination.Configs.ClusterFeatures.TransactionsLevel"/>.</summary>
+    AppendMarkers = 38,
+
+    /// <summary>Handles a Kafka request on behalf of an admin API caller. Earlier releases reject it, and the caller gets an error.</summary>
+    HandleAsClient = 39,
+
+    /// <summary>
+    /// Returns the receiver's status for the admin API. Brokers on earlier releases reject it and are omitted from the API response.
+    /// </summary>
+    Report = 40,
+
+    /// <summary>To a leader: list or discard a partition's corrupt ranges. Earlier releases reject it, and the admin API returns 503.</summary>
+    CorruptRanges = 48,
+}

@@ -1,0 +1,114 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Security.Tls;
+
+namespace RaftLog.Server.Cluster.Network;
+
+/// <summary>The network of a broker with peers: the peer protocol over TCP.</summary>
+internal sealed class TcpPeerNetwork : IPeerNetwork
+{
+    private readonly PeerTransportOptions _options;
+    private readonly string? _clusterId;
+    private readonly PeerTls? _tls;
+    private PeerTransport? _transport;
+    private Dictionary<NodeId, PeerAddress> _peers = [];
+
+    internal TcpPeerNetwork(
+        PeerIdentity self, ClusterOptions options, MemoryBudget memory, IDirectoryGenerations generations, PayloadPool payloads, CertificateMetrics certificates,
+        TimeProvider time, ILoggerFactory loggers)
+    {
+        _clusterId = self.ClusterId;
+        _tls = PeerTls.Open(options.Listener.Tls, certificates.Expire, time, loggers.CreateLogger("RaftLog.Transport"));
+        _options = memory.Apply(new PeerTransportOptions
+        {
+            SelfId = self.Node,
+            NodeUuid = self.NodeUuid,
+            Incarnation = self.Incarnation,
+            Generations = generations,
+            SharedSecret = ClusterSecret.Read(options.SecretFile),
+            ServerTls = _tls is null ? null : _tls.ServerOptions,
+            ClientTls = _tls is null ? null : _tls.ClientOptions,
+            IsTlsRequired = options.Listener.Tls.Required,
+            LoggerFactory = loggers,
+            Payloads = payloads,
+            Time = time,
+        });
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyCollection<NodeId> Connected =>
+        _transport is { } transport ? [.. transport.ListPeers().Where(static p => p.IsConnected).Select(static p => p.Node)] : [];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<LinkStatus> Links =>
+    [
+        .. (_transport?.ListPeers() ?? []).Select(static p => p.IsConnected
+            ? new LinkStatus(p.Node.Value, IsUp: true, p.RoundTrip, Failure: null)
+            : new LinkStatus(p.Node.Value, IsUp: false, p.RoundTrip, p.LastFailure, p.IsCertificateRejected)),
+    ];
+
+    /// <inheritdoc/>
+    public long MessagesDropped => _transport?.ListPeers().Sum(static p => p.MessagesDropped) ?? 0;
+
+    /// <inheritdoc/>
+    public void Start(IPeerReceiver receiver, IPeerCallHandler calls)
+    {
+        var transport = new PeerTransport(_options, receiver, calls);
+        transport.SetPeers(_peers);
+        if (_clusterId is { } id) transport.BindToCluster(id);
+        transport.Start();
+        _tls?.Watch();
+        Volatile.Write(ref _transport, transport);
+    }
+
+    /// <inheritdoc/>
+    public void SetPeers(IReadOnlyDictionary<NodeId, PeerEndpoint> peers)
+    {
+        _peers = peers.ToDictionary(static p => p.Key, static p => new PeerAddress(p.Value.Host, p.Value.Port));
+        _transport?.SetPeers(_peers);
+    }
+
+    /// <inheritdoc/>
+    public Task WaitForFirstContactAsync() => _transport?.WaitForFirstAttemptsAsync() ?? Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public void BindToCluster(string clusterId) => _transport?.BindToCluster(clusterId);
+
+    /// <inheritdoc/>
+    public Task OnConnectedAsync(ConnectionContext connection)
+    {
+        // The transport has not started, so drop the connection. The peer reconnects.
+        if (Volatile.Read(ref _transport) is { } transport) return new PeerConnectionHandler(transport).OnConnectedAsync(connection);
+        connection.Abort();
+        return Task.CompletedTask;
+    }
+
+    /// <inheritdoc/>
+    public void Send(RaftGroupId group, in RaftMessage message, IEntrySource entries) => _transport?.Send(group, message, entries);
+
+    /// <inheritdoc/>
+    public void SendHeartbeat(NodeId to, SleepDigest digest) => _transport?.SendHeartbeat(to, digest);
+
+    /// <inheritdoc/>
+    public void SendQuiesce(NodeId to, QuiesceStep step, in SleepTie tie) => _transport?.SendQuiesce(to, step, tie);
+
+    /// <inheritdoc/>
+    public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+        _transport is { } transport
+            ? transport.CallAsync(to, kind, request, cancellationToken)
+            : Task.FromException<ReadOnlyMemory<byte>>(new PeerCallException("the network has not been started"));
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        _tls?.Dispose();
+        if (_transport is { } transport) await transport.DisposeAsync();
+    }
+}

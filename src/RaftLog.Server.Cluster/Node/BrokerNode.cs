@@ -1,0 +1,265 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Metadata;
+using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
+using RaftLog.Replication;
+using RaftLog.Server.Cluster.Bootstrap;
+using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Limits;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Cluster.Partitions;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Configuration.DropIn;
+using RaftLog.Server.Observability;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Log;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Server.Cluster.Node;
+
+/// <summary>A broker without its listeners: storage, Raft groups, the peer network and cluster bootstrap.</summary>
+internal sealed class BrokerNode
+{
+    private readonly BrokerStorage _storage;
+    private bool _isWriting;
+    private readonly ClusterFormation _formation;
+    private readonly IPeerNetwork? _network;
+    private readonly RollbackDetector _rollbacks;
+    private DirectoryGenerationUpdater? _generationUpdater;
+    private readonly SessionOptions _sessions;
+
+    private BrokerNode(
+        BrokerOptions options, ResourceLimits limits, BrokerStorage storage, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+    {
+        (Options, Limits, _storage, Time, Calendar) = (options, limits, storage, time, dependencies.Calendar ?? time);
+        Logger = loggers.CreateLogger("RaftLog.Server");
+        var memory = limits.Memory;
+        Payloads = new PayloadPool(memory.IdleBufferBytes);
+        TailCache = new TailCacheBudget(memory.TailCacheBytes);
+        _sessions = dependencies.Sessions ?? new SessionOptions();
+        FormatLevelMax = dependencies.FormatLevelMax;
+        OwnsProcess = dependencies.OwnsProcess;
+        var directory = storage.Directory;
+        var clusterId = directory.Formation is { IsComplete: false } ? null : directory.ClusterId;
+        Identity = new PeerIdentity(directory.NodeId, directory.NodeUuid, Guid.NewGuid(), clusterId);
+        Recovery = new MetadataRecoveryDetector(this, storage, _sessions.HeartbeatInterval * 2);
+        _rollbacks = new RollbackDetector(storage.Generation, BrokerStorage.PathOf(options.Node), time, Logger);
+        if (!PeerListener.IsStandalone(options))
+        {
+            _network = dependencies.OpenPeerNetwork?.Invoke(Identity) ?? new TcpPeerNetwork(Identity, options.Cluster, memory, _rollbacks, Payloads, metrics.Certificates, time, loggers);
+        }
+
+        Host = new ReplicationHost(new ReplicationEnvironment
+        {
+            Directory = directory,
+            Journal = storage.Journal,
+            Flusher = storage.Flusher,
+            Io = storage.Io,
+            Payloads = Payloads,
+            TailBudget = TailCache,
+            Transport = (IPeerTransport?)_network ?? new NoPeers(),
+            Random = new SystemRandom(),
+            Time = time,
+            Calendar = Calendar,
+            Loggers = loggers,
+            Checkpoints = storage.Checkpoints,
+            Checkpoint = storage.Checkpoint,
+            Observer = new ReplicationObserver(metrics.Raft, metrics.Compaction, metrics.History, Identity.Node),
+            Options = memory.Apply(new ReplicationOptions
+            {
+                ElectionTimeout = options.Cluster.ElectionTimeout,
+                Heartbeat = options.Cluster.Heartbeat,
+                PreferredLeaderDelay = options.Cluster.PreferredLeaderDelay,
+                FreeDiskBytesMin = options.Storage.MinFreeDisk,
+                UncommittedBytesTotalMax = Math.Min(new ReplicationOptions().UncommittedBytesTotalMax, storage.Budget.UncommittedBytes),
+            }),
+        });
+        metrics.Compaction.Watch(Host.Cleaner);
+        Peers = _network is null ? null : new PeerDirectory(Identity.Node, options.Cluster, _network, Host);
+        _formation = new ClusterFormation(directory, options.Cluster, PeerCalls, time, Logger, static () => KafkaUuid.NewTypeable().ToKafkaString());
+        _formation.Register(Calls);
+        Partitions = new BrokerPartitions(Host, BrokerStorage.PathOf(options.Node));
+        Blocking = new BlockingThreads(storage.Io);
+        metrics.Resources.SetMemoryBudget(memory.Bytes);
+        metrics.Resources.WatchMemory("records", () => Payloads.AllocatedBytes);
+        metrics.Resources.WatchMemory("tail_cache", () => TailCache.Bytes, memory.TailCacheBytes);
+    }
+
+    internal BrokerOptions Options { get; }
+
+    internal ResourceLimits Limits { get; }
+
+    /// <inheritdoc cref="NodeDependencies.OwnsProcess"/>
+    internal bool OwnsProcess { get; }
+
+    /// <summary>This broker's identity, with the cluster id known at startup.</summary>
+    internal PeerIdentity Identity { get; }
+
+    /// <summary>True when this start created the data directory.</summary>
+    internal bool IsFirstStart => _storage.Directory.IsNew;
+
+    /// <summary>The clock for everything that does not use <c>Calendar</c>.</summary>
+    internal TimeProvider Time { get; }
+
+    /// <summary>The clock for retention, expiry and record timestamps.</summary>
+    internal TimeProvider Calendar { get; }
+
+    internal ILogger Logger { get; }
+
+    /// <summary>True for a standalone broker, which has no peers and no peer listener.</summary>
+    internal bool IsStandalone => _network is null;
+
+    internal ReplicationHost Host { get; }
+
+    /// <summary>Completes when the state journal fails, after which no replica can persist its term and vote.</summary>
+    internal Task<StateJournalFailedException> JournalFailed => _storage.Journal.Failed;
+
+    /// <summary>Detects a metadata recovery on another broker.</summary>
+    internal MetadataRecoveryDetector Recovery { get; }
+
+    internal BrokerPartitions Partitions { get; }
+
+    internal BlockingThreads Blocking { get; }
+
+    internal PayloadPool Payloads { get; }
+
+    internal TailCacheBudget TailCache { get; }
+
+    /// <summary>Dispatches incoming inter-broker RPCs.</summary>
+    internal PeerCallDispatcher Calls { get; } = new();
+
+    /// <summary>The newest format level that this broker can run.</summary>
+    internal int FormatLevelMax { get; }
+
+    /// <summary>The configured administrator, who can authenticate before any users exist; null if there is none.</summary>
+    internal (string Name, string Password)? Administrator { get; private init; }
+
+    /// <summary>Sends RPCs to other brokers.</summary>
+    internal IPeerCalls PeerCalls => (IPeerCalls?)_network ?? new NoPeerCalls();
+
+    /// <summary>The other brokers; null for a standalone broker.</summary>
+    internal PeerDirectory? Peers { get; }
+
+    /// <summary>Advances the data directory's generation. Null before <see cref="ConnectAsync"/> and for a standalone broker.</summary>
+    internal DirectoryGenerationUpdater? GenerationUpdater => Volatile.Read(ref _generationUpdater);
+
+    /// <summary>The peer network; null for a standalone broker.</summary>
+    internal IPeerNetwork? Network => _network;
+
+    /// <summary>Opens the data directory. Blocks.</summary>
+    internal static BrokerNode Open(
+        BrokerOptions options, ResourceLimits limits, NodeDependencies dependencies, BrokerMetrics metrics, TimeProvider time, ILoggerFactory loggers)
+    {
+        var logger = loggers.CreateLogger("RaftLog.Server");
+        var administrator = AuthenticationChecks.ReadAdministrator(options);
+        var storage = BrokerStorage.Open(options, limits.Files, BuildIdentity.Version, metrics, time, logger, dependencies);
+        try
+        {
+            return new BrokerNode(options, limits, storage, dependencies, metrics, time, loggers) { Administrator = administrator };
+        }
+        catch
+        {
+            storage.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Starts connecting to other brokers and serving their calls.</summary>
+    internal async Task ConnectAsync()
+    {
+        if (_network is null) return; // no peers to compare with: a standalone broker's directory may be moved or restored freely
+        await _rollbacks.StartAsync(Host);
+        Peers!.ConnectToSeeds();
+        _generationUpdater = DirectoryGenerationUpdater.Start(_storage, PeerCalls, () => Peers.Others, Calls, Time);
+        _network.Start(Host, Calls);
+    }
+
+    /// <summary>Joins or bootstraps the cluster and opens its metadata. May wait until all seeds are up.</summary>
+    /// <exception cref="BrokerStartException">The seeds conflict with each other or with this broker.</exception>
+    internal async Task<ClusterMember> FormAsync(CancellationToken cancellationToken)
+    {
+        if (_network is null || Peers is null)
+        {
+            await Recovery.PrepareAsync(cancellationToken);
+            return new ClusterMember(this, _formation.FormStandalone(), _sessions);
+        }
+
+        var formation = await _formation.RunAsync(cancellationToken);
+        _network.BindToCluster(formation.ClusterId);
+        await _rollbacks.WaitForPeersAsync(_network, cancellationToken);
+        await Recovery.PrepareAsync(cancellationToken);
+        var member = await Task.Run(() => new ClusterMember(this, formation, _sessions), cancellationToken);
+        Peers.StartFailureDetection();
+        return member;
+    }
+
+    /// <summary>Called once all partitions assigned to this broker are open. Blocks.</summary>
+    internal void OnPartitionsOpened()
+    {
+        if (!IsStandalone) _rollbacks.Complete();
+    }
+
+    /// <summary>Starts writing to the data directory, after all startup checks on it have passed. Blocks.</summary>
+    internal void StartWriting()
+    {
+        _storage.StartWriting();
+        _isWriting = true;
+        Host.ScheduleTrashPurge();
+
+        // Allocates the reserve and measures the free space before the first produce.
+        if (_storage.Budget.ReserveBytes > 0) _ = Host.RunMaintenanceAsync();
+    }
+
+    /// <summary>Writes <c>meta.properties</c> for Kafka's tools. Blocks. A write failure affects only those tools, so it is just logged.</summary>
+    internal void WriteMetaProperties(string clusterId, BrokerEndpoint endpoint)
+    {
+        try
+        {
+            var location = BrokerStorage.PathOf(Options.Node);
+            _storage.Directory.WriteFileIfChanged(MetaProperties.FileName, MetaProperties.Write(Identity.Node, Identity.NodeUuid, clusterId, location, endpoint));
+        }
+        catch (DiskException e)
+        {
+            NodeLog.NoMetaProperties(Logger, e.Message);
+        }
+    }
+
+    /// <summary>Disconnects from the other brokers. Later messages are dropped.</summary>
+    internal async Task DisconnectAsync()
+    {
+        await Recovery.DisposeAsync();
+        if (Interlocked.Exchange(ref _generationUpdater, null) is { } generationUpdater) await generationUpdater.DisposeAsync();
+        if (_network is not null) await _network.DisposeAsync();
+    }
+
+    /// <summary>Flushes and closes every log, and writes the clean-shutdown marker.</summary>
+    internal Task CloseAsync(bool canMarkCleanStop = true) => Task.Run(() =>
+    {
+        var logs = Host.Stop();
+        Host.Dispose();
+        _storage.Close(logs, Host.IsStoppedDurably && canMarkCleanStop);
+        _storage.Dispose();
+    });
+
+    /// <summary>Cleans up after a failed or cancelled start. If writing had begun, closes the logs as in a normal shutdown.</summary>
+    internal async Task AbortStartAsync()
+    {
+        if (!_isWriting)
+        {
+            await AbandonAsync();
+            return;
+        }
+
+        // Unopened replicas are unchanged, so their logs are known to be clean only if the previous shutdown was clean.
+        await DisconnectAsync();
+        await CloseAsync(canMarkCleanStop: _storage.Directory.WasStoppedCleanly);
+    }
+
+    /// <summary>Releases all resources without a clean shutdown. Like a crash, except that the threads are stopped.</summary>
+    internal async Task AbandonAsync()
+    {
+        await DisconnectAsync();
+        Host.Dispose();
+        _storage.Dispose();
+    }
+}

@@ -1,0 +1,17 @@
+using RaftLog.PeerProtocol;
+using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Storage.Disks;
+
+namespace RaftLog.Server.Cluster.Node;
+
+/// <summary>The part of <c>BrokerDependencies</c> that a node uses. That type documents each value.</summary>
+internal sealed record NodeDependencies(
+    TimeProvider? Calendar,
+    Func<PeerIdentity, IPeerNetwork>? OpenPeerNetwork,
+    SessionOptions? Sessions,
+    int FormatLevelMax,
+    string? BootId,
+    bool OwnsProcess,
+    int? DiskThreads,
+    Func<string, IDisk>? OpenDisk);

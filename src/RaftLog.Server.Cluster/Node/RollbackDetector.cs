@@ -1,0 +1,105 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.PeerProtocol;
+using RaftLog.Replication;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Storage.Disks;
+using RaftLog.Storage.Node;
+
+namespace RaftLog.Server.Cluster.Node;
+
+/// <summary>
+/// Detects a rollback of this broker's data directory. A file copy is detected locally; an older disk snapshot is detected from the generations that
+/// peers remember. All replicas then become suspect before any of their votes count (ADR 0006). Thread-safe.
+/// </summary>
+/// <param name="generation">This directory's generation and the remembered generations of peers.</param>
+/// <param name="location">The directory's path, for log messages.</param>
+/// <param name="time">The clock.</param>
+/// <param name="logger">The logger.</param>
+internal sealed class RollbackDetector(DirectoryGeneration generation, string location, TimeProvider time, ILogger logger) : IDirectoryGenerations
+{
+    /// <summary>
+    /// The maximum startup wait for the generations that peers remember. A slower peer reports its value on connecting, and gets no vote from this
+    /// broker before that.
+    /// </summary>
+    private static readonly TimeSpan PeerResponseTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _gate = new();
+    private ReplicationHost? _host;
+    private Task _advancing = Task.CompletedTask;
+    private bool _isMarkedSuspect;
+    private volatile bool _isOpen;
+
+    /// <inheritdoc/>
+    public long LocalGeneration => generation.Current;
+
+    /// <summary>Advances the generation for this start. Call before connecting to peers or opening any replica.</summary>
+    internal async Task StartAsync(ReplicationHost host)
+    {
+        _host = host;
+        host.Rollback.MayHaveLostReplicas = generation.MayHaveLostReplicas;
+        if (generation.RollbackEvidence is { } reason) await MarkReplicasSuspectAsync(reason);
+        await Task.Run(() => generation.Increment());
+        if (!generation.CanDetectCopies) NodeLog.CopiesLookAlike(logger, location);
+    }
+
+    /// <summary>Ends rollback handling, once all partitions assigned to this broker are open.</summary>
+    internal void Complete()
+    {
+        _isOpen = true;
+        _host!.Rollback.MayHaveLostReplicas = false;
+        try
+        {
+            generation.ClearRollback();
+        }
+        catch (DiskException)
+        {
+            // Safe to ignore: the next start just repeats the same precautions.
+        }
+    }
+
+    /// <summary>Waits for the peers to report the generation that they remember for this directory.</summary>
+    internal async Task WaitForPeersAsync(IPeerNetwork network, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await network.WaitForFirstContactAsync().WaitAsync(PeerResponseTimeout, time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            // A slow peer must not block startup.
+        }
+    }
+
+    /// <inheritdoc/>
+    public long HighestBefore(PeerIdentity peer) => generation.HighestBefore(peer.NodeUuid, peer.Incarnation);
+
+    /// <inheritdoc/>
+    public Task RecordPeerGenerationAsync(PeerIdentity peer, long age) => Task.Run(() => Remember(peer, age));
+
+    /// <inheritdoc/>
+    public Task AdvancePastAsync(PeerIdentity peer, long remembered)
+    {
+        lock (_gate) return _advancing = PassAsync(_advancing, peer, remembered);
+    }
+
+    private void Remember(PeerIdentity peer, long reported) => generation.RecordPeer(peer.NodeUuid, peer.Incarnation, reported);
+
+    /// <summary>Handles the generation that one peer remembers. Calls are serialized, because every connection reports one.</summary>
+    private async Task PassAsync(Task before, PeerIdentity peer, long remembered)
+    {
+        await before.ConfigureAwait(ConfigureAwaitOptions.ForceYielding | ConfigureAwaitOptions.SuppressThrowing);
+        if (remembered < generation.Current) return;
+
+        // Mark replicas suspect only once per run: a replica refilled since then is intact, whatever other peers remember.
+        if (!_isMarkedSuspect) await MarkReplicasSuspectAsync($"broker {peer.Node} has seen a later state of it");
+        generation.Increment(above: remembered, wasRolledBack: true);
+        if (_isOpen) Complete();
+    }
+
+    private async Task MarkReplicasSuspectAsync(string reason)
+    {
+        NodeLog.DirectoryWentBack(logger, location, reason, _host!.ListReplicas().Count());
+        await _host.Rollback.MarkAllSuspectAsync();
+        _isMarkedSuspect = true;
+    }
+}

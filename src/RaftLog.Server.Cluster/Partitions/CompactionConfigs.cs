@@ -1,0 +1,54 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Replication.Compaction;
+
+namespace RaftLog.Server.Cluster.Partitions;
+
+/// <summary>Converts Kafka's compaction configs to partition and cleaner settings.</summary>
+internal static class CompactionConfigs
+{
+    private const int KeyMapBytesMin = 1 << 20;
+
+    /// <summary>About 50,000 committed offsets.</summary>
+    private const int InternalSegmentBytesMax = 4 << 20;
+
+    private const long InternalDeleteRetentionMsMax = 5 * 60_000;
+
+    /// <summary>
+    /// Caps the segment size and delete retention of internal topics. A new coordinator must read its whole partition, including the data that
+    /// compaction cannot remove: the active segment and one marker per recent transaction. With Kafka's defaults, which existing topics have stored,
+    /// that could be gigabytes.
+    /// </summary>
+    internal static TopicSettings CapInternalTopicSettings(TopicImage topic, TopicSettings settings, int formatLevel)
+    {
+        if (!topic.IsInternal || formatLevel < ClusterFeatures.CompactionLevel) return settings;
+        var retentionMsMax = topic.Configs.ContainsKey(TopicConfigs.DeleteRetentionMs) ? long.MaxValue : InternalDeleteRetentionMsMax;
+        return settings with
+        {
+            SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
+            DeleteRetentionMs = Math.Min(settings.DeleteRetentionMs, retentionMsMax),
+        };
+    }
+
+    /// <summary>Returns null if the topic is not compacted, or the format level does not support compaction.</summary>
+    internal static CompactionSettings? OfTopic(TopicSettings topic, int formatLevel)
+    {
+        if (formatLevel < ClusterFeatures.CompactionLevel || !topic.CleanupPolicy.HasFlag(CleanupPolicy.Compact)) return null;
+        return new CompactionSettings
+        {
+            DeleteRetentionMs = topic.DeleteRetentionMs,
+            MinLagMs = topic.MinCompactionLagMs,
+            MaxLagMs = topic.MaxCompactionLagMs,
+            MinDirtyRatio = topic.MinCleanableDirtyRatio,
+        };
+    }
+
+    /// <summary>Clamps the values to usable ranges, because Kafka does not bound them and earlier releases stored any value.</summary>
+    internal static CleanerOptions OfBroker(BrokerSettings broker, int keyMapBytesMax) => new()
+    {
+        Interval = TimeSpan.FromMilliseconds(Math.Min(broker.LogCleanerBackoffMs, int.MaxValue)),
+        KeyMapBytes = (int)Math.Clamp(broker.LogCleanerDedupeBufferSize, KeyMapBytesMin, keyMapBytesMax),
+        BytesPerSecond = broker.LogCleanerIoMaxBytesPerSecond is > 0 and < double.MaxValue and var rate ? rate : double.MaxValue,
+        IsPaused = broker.LogCleanerThreads == 0,
+    };
+}

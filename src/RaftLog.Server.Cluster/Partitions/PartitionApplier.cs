@@ -1,0 +1,499 @@
+using System.Collections.Immutable;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Raft;
+using RaftLog.Replication;
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Server.Cluster.Partitions;
+
+/// <summary>
+/// Reconciles the local partitions with the committed metadata. Opens assigned replicas, applies config changes, and trashes replicas that a
+/// committed record deleted or reassigned. Never deletes a replica merely because the metadata lacks it.
+/// </summary>
+/// <remarks>
+/// A single loop applies images in order, skipping superseded images. Opening and deleting block, so the loop runs on the thread pool, never on a
+/// pump. Posted images wait until <see cref="Start"/>.
+/// </remarks>
+internal sealed class PartitionApplier
+{
+    private readonly ReplicationHost _host;
+    private readonly ConfigLookup _configs;
+    private readonly ReplicaIdentity _self;
+    private readonly WitnessApplier _witnesses;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly Lock _lock = new();
+
+    // One pending signal is enough: each iteration takes the newest image and all waiters.
+    private readonly Channel<bool> _signals = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private List<TaskCompletionSource> _waiting = [];
+    private (MetadataImage Image, LogIndex Index)? _newest;
+    private long _postedIndex;
+    private bool _isStopped;
+    private Task _loop = Task.CompletedTask;
+    private MetadataImage _applied = MetadataImage.Empty;
+    private long _appliedIndex;
+
+    // The last placement sent to each open partition. Resending it would needlessly wake a quiesced group.
+    private readonly Dictionary<RaftGroupId, Placement> _appliedPlacements = [];
+    private long _sweepFrom = long.MaxValue;
+    private bool _isSwept;
+    private bool _awaitsController;
+
+    internal PartitionApplier(ReplicationHost host, ConfigLookup configs, ReplicaIdentity self, TimeProvider time, ILogger logger)
+    {
+        (_host, _configs, _self, _time, _logger, Unopened) = (host, configs, self, time, logger, new UnopenedPartitions(time));
+        _witnesses = new WitnessApplier(host, self, TryOpen, Try);
+    }
+
+    /// <summary>Raised on the loop before an image is applied, so that new brokers are known before their partitions open.</summary>
+    internal event Action<MetadataImage>? Applying;
+
+    /// <summary>Raised on the loop with the deleted topics that this broker has fully removed.</summary>
+    internal event Action<IReadOnlyCollection<Guid>>? Deleted;
+
+    /// <summary>The memory budget's cap on <c>log.cleaner.dedupe.buffer.size</c>.</summary>
+    internal int KeyMapBytesMax { get; init; } = int.MaxValue;
+
+    /// <summary>The last applied metadata index (inclusive). Thread-safe.</summary>
+    internal LogIndex AppliedIndex => new(Volatile.Read(ref _appliedIndex));
+
+    /// <summary>Assigned partitions that failed to open. They are retried until they succeed.</summary>
+    internal UnopenedPartitions Unopened { get; }
+
+    /// <summary>Starts the loop.</summary>
+    /// <param name="awaitsController">
+    /// True if the local metadata may be so old that its replica sets could elect rival leaders. No partition is then opened until the metadata
+    /// reaches the index given to <see cref="SetRegistrationIndex"/>.
+    /// </param>
+    internal void Start(bool awaitsController)
+    {
+        _awaitsController = awaitsController;
+        _host.PartitionsDeleted += Wake;
+        Unopened.Due += Wake;
+        _loop = Task.Run(ApplyAllAsync);
+    }
+
+    /// <summary>Queues an image, which a later image may replace. Does not block.</summary>
+    internal void Post(MetadataImage image, LogIndex index)
+    {
+        lock (_lock)
+        {
+            if (index.Value < _postedIndex) return;
+            (_newest, _postedIndex) = ((image, index), index.Value);
+        }
+
+        _signals.Writer.TryWrite(true);
+    }
+
+    /// <summary>Sets the controller's commit index at this broker's registration. Images at or after that index are no older than this run.</summary>
+    internal void SetRegistrationIndex(LogIndex index)
+    {
+        Volatile.Write(ref _sweepFrom, index.Value);
+        _signals.Writer.TryWrite(true);
+    }
+
+    /// <summary>Completes when every image posted so far is applied.</summary>
+    internal Task AppliedAsync()
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            if (_isStopped) return Task.CompletedTask;
+            _waiting.Add(done);
+        }
+
+        _signals.Writer.TryWrite(true);
+        return done.Task;
+    }
+
+    /// <summary>Like <see cref="AppliedAsync"/>, but also waits up to a few seconds for every open partition to know its leader.</summary>
+    internal async Task SettledAsync()
+    {
+        await AppliedAsync();
+        await SettledAsync(_host.Partitions.Select(static partition => partition.Id), ControllerTimeouts.LeaderWaitMax);
+    }
+
+    /// <summary>Completes when this broker's replicas among <paramref name="groups"/> know their leaders, or after <paramref name="timeout"/>.</summary>
+    internal async Task SettledAsync(IEnumerable<RaftGroupId> groups, TimeSpan timeout)
+    {
+        var settled = Task.WhenAll(groups.Select(group => _host.TryGet(group, out var partition) ? partition.Settled : Task.CompletedTask));
+        if (!settled.IsCompleted) await Task.WhenAny(settled, Task.Delay(timeout, _time));
+    }
+
+    /// <summary>Applies the queued image and stops the loop.</summary>
+    internal Task StopAsync()
+    {
+        _host.PartitionsDeleted -= Wake;
+        Unopened.Dispose();
+        _signals.Writer.TryComplete();
+        return _loop;
+    }
+
+    private void Wake() => _signals.Writer.TryWrite(true);
+
+    private async Task ApplyAllAsync()
+    {
+        var isMore = true;
+        while (isMore)
+        {
+            isMore = await _signals.Reader.WaitToReadAsync();
+            _signals.Reader.TryRead(out _);
+            (MetadataImage Image, LogIndex Index)? newest;
+            List<TaskCompletionSource> waiting;
+            lock (_lock)
+            {
+                (newest, _newest) = (_newest, null);
+                (waiting, _waiting) = (_waiting, []);
+                _isStopped = !isMore;
+            }
+
+            if (newest is { } next) ApplyOrHold(next.Image, next.Index);
+            if (isMore) RetryUnopened(_applied);
+            SweepLeftovers(_applied, AppliedIndex);
+            ConfirmDeletions(_applied);
+            foreach (var done in waiting) done.TrySetResult();
+        }
+    }
+
+    private void ApplyOrHold(MetadataImage image, LogIndex index)
+    {
+        if (!_awaitsController || index.Value >= Volatile.Read(ref _sweepFrom))
+        {
+            _awaitsController = false;
+            Apply(image, index);
+            return;
+        }
+
+        // Still publish the held image: its broker addresses are needed to reach the controller.
+        Applying?.Invoke(image);
+        lock (_lock) _newest ??= (image, index);
+    }
+
+    private void Apply(MetadataImage image, LogIndex index)
+    {
+        var before = _applied;
+        if (ReferenceEquals(before, image))
+        {
+            // Advance the applied index even if the entry changes nothing, such as a new leader's no-op.
+            Volatile.Write(ref _appliedIndex, index.Value);
+            return;
+        }
+
+        _applied = image;
+        Applying?.Invoke(image);
+        var configsDiffer = ConfigsDiffer(before, image);
+        if (configsDiffer) ConfigureHost(image); // before opening partitions, whose producer state expiry depends on it
+        if (!ReferenceEquals(before.TopicsById, image.TopicsById))
+        {
+            DeleteRemovedTopics(before, image);
+            ApplyUncleanElections(before, image);
+            DeleteReassigned(before, image);
+            OpenNew(before, image);
+            _witnesses.Apply(image.TopicsById.Values.Where(topic => !before.TopicsById.TryGetValue(topic.Id, out var old) || !ReferenceEquals(old, topic)));
+            ApplyPlacements(before, image);
+        }
+
+        DeleteLeftovers(image);
+        if (configsDiffer) ConfigurePartitions(image);
+        Volatile.Write(ref _appliedIndex, index.Value);
+    }
+
+    /// <summary>Removes the partitions of deleted topics from lookups immediately. Their files are deleted in the background.</summary>
+    private void DeleteRemovedTopics(MetadataImage before, MetadataImage image)
+    {
+        foreach (var topic in before.TopicsById.Values.Where(topic => !image.TopicsById.ContainsKey(topic.Id)))
+        {
+            var partitions = topic.Partitions.Select(partition => (topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index)));
+            Try(topic, partition: 0, () => _host.DeletePartitions(partitions));
+            _witnesses.Deleted(topic);
+        }
+    }
+
+    /// <summary>
+    /// Applies unclean elections before replicas are opened. The local replica either continues as the survivor or gives up its log (ADR 0013).
+    /// </summary>
+    private void ApplyUncleanElections(MetadataImage before, MetadataImage image)
+    {
+        foreach (var (id, topic) in image.TopicsById)
+        {
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            foreach (var partition in topic.Partitions)
+            {
+                if (partition.Survivor is { } survivor) Try(topic, partition.Index, () => ApplyUncleanElection(topic, partition, survivor));
+            }
+        }
+    }
+
+    private void ApplyUncleanElection(TopicImage topic, PartitionImage partition, PartitionSurvivor survivor)
+    {
+        var group = topic.GroupOf(partition.Index);
+        var name = new TopicPartition(topic.Name, partition.Index);
+
+        // The replacement replica needs its placement sent again.
+        if (_host.UncleanRecovery.IsOutdated(group, survivor.Epoch)) _appliedPlacements.Remove(group);
+        var hasLeader = partition.LeaderEpoch > survivor.Epoch;
+
+        // Once other replicas have the survivor's log, a survivor that has not taken over must be an old disk, such as a backup. Taking over now
+        // would fork the log.
+        var isOver = hasLeader && partition.State.Voters.Copies().Any(copy => copy != _self);
+        if (survivor.Replica == _self && !isOver) _host.UncleanRecovery.ContinueAsSoleVoter(group, name, survivor.Epoch);
+        else _host.UncleanRecovery.Follow(group, name, survivor.Epoch, hasLeader, isAssigned: IsAssignedLocally(partition));
+    }
+
+    /// <summary>
+    /// Deletes replicas that are no longer placed on this broker, once a leader has reported a committed configuration without them. Until then the
+    /// replica is kept.
+    /// </summary>
+    private void DeleteReassigned(MetadataImage before, MetadataImage image)
+    {
+        foreach (var (id, topic) in image.TopicsById)
+        {
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            foreach (var partition in topic.Partitions)
+            {
+                if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero) continue;
+                Try(topic, partition.Index, () => DeleteExcluded(topic, partition));
+            }
+        }
+    }
+
+    private bool DeleteExcluded(TopicImage topic, PartitionImage partition)
+    {
+        var isDeleted = _host.DeleteExcluded(topic.GroupOf(partition.Index), partition.State.LeaderEpoch, partition.State.ConfigurationIndex);
+        if (isDeleted) PartitionApplierLog.ReplicaMovedAway(_logger, topic.Name, partition.Index);
+        return isDeleted;
+    }
+
+    /// <summary>
+    /// Runs once after startup, and deletes replicas that were reassigned while the broker was down. Waits for the metadata to catch up with the
+    /// controller, because a later image may assign the replica here again. Each replica is opened first: its log may hold a newer, unreported
+    /// configuration that includes it. In that case it stays open, and the next leader reports the configuration.
+    /// </summary>
+    private void SweepLeftovers(MetadataImage image, LogIndex index)
+    {
+        if (_isSwept || index.Value < Volatile.Read(ref _sweepFrom)) return;
+        _isSwept = true;
+        _witnesses.SweepLeftovers(image);
+        Recovery.UnknownReplicas.Sweep(_host, image, Try, _logger);
+        foreach (var group in _host.ListLeftovers())
+        {
+            if (!image.TryGetTopic(group.TopicId, out var topic) || group.Partition >= topic.Partitions.Length) continue;
+            var partition = topic.Partitions[group.Partition];
+            if (IsAssignedLocally(partition) || partition.State.LeaderEpoch < Term.Zero || IsOutdated(topic, partition)) continue;
+            Try(topic, partition.Index, () =>
+            {
+                Open(image, topic, partition);
+                if (!DeleteExcluded(topic, partition)) PartitionApplierLog.ReplicaKept(_logger, topic.Name, partition.Index);
+            });
+        }
+    }
+
+    /// <summary>
+    /// Deletes the remaining replicas of deleted topics that await this broker's confirmation. Covers deletions that were missed while down, were
+    /// interrupted or failed.
+    /// </summary>
+    private void DeleteLeftovers(MetadataImage image)
+    {
+        if (PendingDeletions(image) is { Count: > 0 } awaited)
+            _host.DeletePartitions(ReplicasOf(awaited).Select(group => (group, new TopicPartition(awaited[group.TopicId].Name, group.Partition))).ToList());
+    }
+
+    /// <summary>Raises <c>Deleted</c> for deleted topics that await this broker and have no replicas left here.</summary>
+    private void ConfirmDeletions(MetadataImage image)
+    {
+        if (PendingDeletions(image) is not { Count: > 0 } awaited) return;
+        var gone = awaited.Keys.Except(ReplicasOf(awaited).Select(static group => group.TopicId)).ToList();
+        if (gone.Count > 0) Deleted?.Invoke(gone);
+    }
+
+    private Dictionary<Guid, DeletedTopicImage>? PendingDeletions(MetadataImage image) => image.DeletedTopics.IsEmpty
+        ? null
+        : image.DeletedTopics.Values.Where(topic => topic.AwaitedBrokers.Contains(_self.Node.Value)).ToDictionary(static topic => topic.Id);
+
+    private IEnumerable<RaftGroupId> ReplicasOf(Dictionary<Guid, DeletedTopicImage> topics) =>
+        _host.ListReplicas().Where(group => topics.ContainsKey(group.TopicId));
+
+    private void OpenNew(MetadataImage before, MetadataImage image)
+    {
+        var wanted = new List<(TopicImage Topic, PartitionImage Partition)>();
+        foreach (var (id, topic) in image.TopicsById)
+        {
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            foreach (var partition in topic.Partitions)
+            {
+                if (IsAssignedLocally(partition) && !IsOutdated(topic, partition) && !_host.TryGet(topic.GroupOf(partition.Index), out _)) wanted.Add((topic, partition));
+            }
+        }
+
+        Parallel.ForEach(wanted, row => TryOpen(row.Topic, row.Partition, () => Open(image, row.Topic, row.Partition)));
+    }
+
+    private void TryOpen(TopicImage topic, PartitionImage partition, Action open)
+    {
+        try
+        {
+            open();
+            if (Unopened.Remove(topic.GroupOf(partition.Index))) PartitionApplierLog.PartitionOpenedAtLast(_logger, topic.Name, partition.Index);
+        }
+#pragma warning disable CA1031 // One partition that cannot be opened must not keep the others, or later images, from being applied.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            var reason = (e is StorageFailedException ? e.InnerException ?? e : e).Message;
+            var backoff = Unopened.Add(new UnopenedPartition(topic.GroupOf(partition.Index), new TopicPartition(topic.Name, partition.Index), reason));
+            PartitionApplierLog.PartitionNotOpened(_logger, topic.Name, partition.Index, backoff.TotalSeconds, e);
+        }
+    }
+
+    /// <summary>Retries unopened partitions that are due, and drops those that were reassigned or superseded by an unclean election.</summary>
+    private void RetryUnopened(MetadataImage image)
+    {
+        foreach (var group in Unopened.All.Select(static each => each.Group).ToList())
+        {
+            var isWanted = Find(image, group) is var (topic, partition) && (IsAssignedLocally(partition) ? !IsOutdated(topic, partition) : _witnesses.IsAssignedLocally(partition));
+            if (!isWanted) Unopened.Remove(group);
+        }
+
+        var withWitnesses = new Dictionary<Guid, TopicImage>();
+        foreach (var group in Unopened.DueNow.ToList())
+        {
+            if (Find(image, group) is not { } found) continue;
+            if (IsAssignedLocally(found.Partition))
+            {
+                TryOpen(found.Topic, found.Partition, () => Open(image, found.Topic, found.Partition));
+                ApplyPlacement(found.Topic, found.Partition);
+            }
+            else
+            {
+                withWitnesses[group.TopicId] = found.Topic;
+            }
+        }
+
+        _witnesses.Apply(withWitnesses.Values);
+        Unopened.ScheduleRetry();
+    }
+
+    private static (TopicImage Topic, PartitionImage Partition)? Find(MetadataImage image, RaftGroupId group) =>
+        image.TryGetTopic(group.TopicId, out var topic) && group.Partition < topic.Partitions.Length ? (topic, topic.Partitions[group.Partition]) : null;
+
+    /// <summary>True if an unclean election superseded the local replica's log. The replica stays closed until the survivor leads.</summary>
+    private bool IsOutdated(TopicImage topic, PartitionImage partition) =>
+        partition.Survivor is { } survivor && survivor.Replica != _self && _host.UncleanRecovery.IsOutdated(topic.GroupOf(partition.Index), survivor.Epoch);
+
+    /// <summary>True if this replica is a current or target member. A replica of this broker's previous data directory does not count.</summary>
+    private bool IsAssignedLocally(PartitionImage partition) => partition.IsPlacedOn(_self);
+
+    private Partition Open(MetadataImage image, TopicImage topic, PartitionImage partition)
+    {
+        // Retry the takeover in case it failed earlier.
+        if (partition.Survivor is { } survivor && survivor.Replica == _self) ApplyUncleanElection(topic, partition, survivor);
+        return _host.OpenPartition(
+            topic.GroupOf(partition.Index),
+            new TopicPartition(topic.Name, partition.Index),
+            [.. partition.FirstVoters.Select(v => new Member(v.Node, v.NodeUuid))],
+            PartitionSettingsOf(image, topic),
+            partition.State.IsReported ? new RaftConfiguration { Voters = MembersOf(partition.State.Voters), Learners = MembersOf(partition.State.Learners) } : null,
+            partition.State.ConfigurationIndex,
+            ElectionForecast.FloorOf(partition.State));
+    }
+
+    private static Member[] MembersOf(ImmutableArray<ReplicaIdentity> replicas) => [.. replicas.Select(static replica => new Member(replica.Node, replica.NodeUuid))];
+
+    /// <summary>Sends the reassignment target and preferred leader to every local replica. Only a leader acts on them.</summary>
+    private void ApplyPlacements(MetadataImage before, MetadataImage image)
+    {
+        foreach (var (id, topic) in image.TopicsById)
+        {
+            if (before.TopicsById.TryGetValue(id, out var old) && ReferenceEquals(old, topic)) continue;
+            foreach (var partition in topic.Partitions) ApplyPlacement(topic, partition);
+        }
+
+        foreach (var id in before.TopicsById.Keys.Where(id => !image.TopicsById.ContainsKey(id)))
+        {
+            foreach (var partition in before.TopicsById[id].Partitions) _appliedPlacements.Remove(new RaftGroupId(id, partition.Index));
+        }
+    }
+
+    private void ApplyPlacement(TopicImage topic, PartitionImage partition)
+    {
+        var group = topic.GroupOf(partition.Index);
+        if (!_host.TryGet(group, out var open))
+        {
+            _appliedPlacements.Remove(group);
+            return;
+        }
+
+        var wanted = new Placement(partition.Target, partition.HasTarget ? partition.Target[0].Node : partition.PreferredLeader);
+        if (_appliedPlacements.TryGetValue(group, out var applied) && applied.IsSameAs(wanted)) return;
+        _appliedPlacements[group] = wanted;
+        open.SetTarget(partition.HasTarget ? [.. partition.Target.Select(static r => new Member(r.Node, r.NodeUuid))] : null);
+        open.PreferLeader(wanted.Preferred);
+    }
+
+    private static bool ConfigsDiffer(MetadataImage before, MetadataImage image) =>
+        !ReferenceEquals(before.TopicsById, image.TopicsById)
+        || before.FormatLevel != image.FormatLevel
+        || !ReferenceEquals(before.BrokerConfigs, image.BrokerConfigs)
+        || !ReferenceEquals(before.DefaultBrokerConfigs, image.DefaultBrokerConfigs);
+
+    private void ConfigureHost(MetadataImage image)
+    {
+        var broker = _configs.BrokerSettings(image);
+        _host.ThrottleCatchUp(broker.LeaderReplicationThrottledRate);
+        _host.ExpireProducersAfter(TimeSpan.FromMilliseconds(broker.ProducerIdExpirationMs));
+        _host.RetentionInterval = TimeSpan.FromMilliseconds(Math.Min(broker.LogRetentionCheckIntervalMs, int.MaxValue));
+        _host.Cleaner.Options = CompactionConfigs.OfBroker(broker, KeyMapBytesMax);
+    }
+
+    private void ConfigurePartitions(MetadataImage image)
+    {
+        foreach (var partition in _host.Partitions)
+        {
+            if (!image.TryGetTopic(partition.Id.TopicId, out var topic)) continue;
+            var settings = PartitionSettingsOf(image, topic);
+            if (settings != partition.Settings) ReplicationHost.Configure(partition, settings);
+        }
+    }
+
+    private PartitionSettings PartitionSettingsOf(MetadataImage image, TopicImage topic) =>
+        PartitionSettingsOf(CompactionConfigs.CapInternalTopicSettings(topic, _configs.TopicSettings(image, topic), image.FormatLevel), image.FormatLevel) with { IsInternal = topic.IsInternal };
+
+    private static PartitionSettings PartitionSettingsOf(TopicSettings topic, int formatLevel) => new()
+    {
+        MinInSyncReplicas = topic.MinInsyncReplicas,
+        RetentionMs = topic.RetentionMs,
+        RetentionBytes = topic.RetentionBytes,
+        DeletesOldSegments = topic.DropsSegmentsByRetention,
+        Compaction = CompactionConfigs.OfTopic(topic, formatLevel),
+        SegmentBytes = topic.SegmentBytes,
+        SegmentMs = topic.SegmentMs,
+        SegmentJitterMs = topic.SegmentJitterMs,
+        IndexIntervalBytes = topic.IndexIntervalBytes,
+        SyncsBeforeAck = topic.Durability == TopicDurability.QuorumFsync,
+    };
+
+    private readonly record struct Placement(ImmutableArray<ReplicaIdentity> Target, NodeId Preferred)
+    {
+        internal bool IsSameAs(Placement other) => Preferred == other.Preferred && Target.SequenceEqual(other.Target);
+    }
+
+    private void Try(TopicImage topic, int partition, Action action)
+    {
+        try
+        {
+            action();
+        }
+#pragma warning disable CA1031 // One partition that cannot be opened must not keep the others, or later images, from being applied.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            PartitionApplierLog.PartitionNotApplied(_logger, topic.Name, partition, e);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Coordination;
+using RaftLog.Primitives;
+using RaftLog.Replication.Time;
+using RaftLog.Server.Cluster;
+
+namespace RaftLog.Server.CoordinatorRuntime;
+
+/// <summary>A coordinator's dependencies.</summary>
+internal sealed record CoordinatorServices
+{
+    public required IClusterMetadata Cluster { get; init; }
+
+    public required IPartitionLookup Partitions { get; init; }
+
+    public required IBlockingThreads Blocking { get; init; }
+
+    public required PayloadPool Payloads { get; init; }
+
+    public required DeadlineWheel Deadlines { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    /// <summary>Whether the wall clock can currently be trusted.</summary>
+    public Func<bool> IsDateTrusted { get; init; } = static () => true;
+
+    public required ILogger Logger { get; init; }
+
+    /// <summary>The current wall-clock and monotonic time.</summary>
+    internal DecisionTime Now => new(Time.GetUtcNow().ToUnixTimeMilliseconds(), Time.GetTimestamp() / (Time.TimestampFrequency / 1000)) { IsDateTrusted = IsDateTrusted() };
+}

@@ -1,0 +1,14 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+
+namespace RaftLog.Server.CoordinatorRuntime.Groups;
+
+/// <summary>A request to a group coordinator, with its response callback.</summary>
+internal abstract class GroupCall : ShardCall
+{
+    /// <summary>Passes the request to the state machine. Runs in the shard's drain loop.</summary>
+    internal abstract GroupDecision Decide(GroupMachine machine, in DecisionTime now);
+
+    /// <inheritdoc/>
+    internal sealed override void Serve(HostedMachine machine, in DecisionTime now) => ((HostedGroups)machine).Serve(this, now);
+}

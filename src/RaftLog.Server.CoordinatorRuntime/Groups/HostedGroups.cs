@@ -1,0 +1,96 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Coordination.ConsumerGroups.Records;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Records;
+
+namespace RaftLog.Server.CoordinatorRuntime.Groups;
+
+/// <summary>Hosts the <see cref="GroupMachine"/> of one <c>__consumer_offsets</c> partition in its shard, and executes its decisions.</summary>
+internal sealed class HostedGroups(CoordinatorShard shard, CoordinatorServices services, SharedTopicView topics, IGroupObserver observer) : HostedMachine
+{
+    private readonly GroupMachine _machine = new(Guid.NewGuid, observer);
+
+    /// <summary>The entry point for transactional offset commits and markers.</summary>
+    internal OffsetTransactions Transactions => field ??= new OffsetTransactions(shard, this);
+
+    /// <inheritdoc/>
+    internal override int Count => _machine.GroupsCount;
+
+    /// <inheritdoc/>
+    internal override string Contents => $"{_machine.GroupsCount} groups with {_machine.OffsetsCount} committed offsets";
+
+    /// <inheritdoc/>
+    internal override long? NextTimerMs => _machine.NextTimerMs;
+
+    /// <inheritdoc/>
+    internal override bool IsRebalancing => _machine.HasRebalancingGroup();
+
+    /// <inheritdoc/>
+    internal override bool TryLoad(in LoadedRecord record)
+    {
+        if (GroupRecordCodec.Read(record.Key, record.Value) is not { } read) return false;
+        if (record.TransactionOf is { } producerId) _machine.ReplayInTransaction(read, producerId);
+        else _machine.Replay(read);
+        return true;
+    }
+
+    /// <inheritdoc/>
+    internal override void LoadMarker(in TransactionMarker marker) =>
+        _machine.ReplayTransactionEnd(marker.ProducerId, marker.Type == ControlRecordType.Commit);
+
+    /// <inheritdoc/>
+    internal override void ApplyMetadata(MetadataImage image)
+    {
+        var configs = services.Cluster.Configs;
+        var settings = CoordinatorSettings.From(configs.BrokerSettings(image));
+        _machine.Settings = image.TryGetTopic(shard.Partition.Id.TopicId, out var topic)
+            ? settings with { RecordBytesMax = configs.TopicSettings(image, topic).MaxMessageBytes }
+            : settings;
+        _machine.Topics = topics.Of(image);
+    }
+
+    /// <inheritdoc/>
+    internal override void BeginLeading(in DecisionTime now) => _machine.BeginLeading(now);
+
+    /// <inheritdoc/>
+    internal override void FireNextTimer(in DecisionTime now) => Apply(_machine.DecideNextTimer(now), now);
+
+    /// <inheritdoc/>
+    internal override void Unload(ErrorCode error)
+    {
+        foreach (var handle in _machine.DrainPendingRequests()) ((ShardCall)handle).Fail(error);
+        Transactions.End(error);
+    }
+
+    /// <summary>Serves a request.</summary>
+    internal void Serve(GroupCall call, in DecisionTime now) => Apply(call.Decide(_machine, now), now);
+
+    /// <summary>Serves an offset commit whose transaction has been verified.</summary>
+    internal void Serve(TransactionalCommit commit)
+    {
+        var now = services.Now;
+        Apply(commit.Decide(_machine, now), now, commit);
+    }
+
+    /// <summary>Deletes the offsets of deleted topics.</summary>
+    internal void OnTopicsDeleted(IReadOnlyDictionary<Guid, string> deleted) => Apply(_machine.DecideTopicsDeleted(deleted), services.Now);
+
+    private void Apply(GroupDecision decision, in DecisionTime now, TransactionalCommit? writer = null)
+    {
+        foreach (var record in decision.Records)
+        {
+            var (key, value) = GroupRecordCodec.Write(record);
+            shard.Append(key, value, now.UnixMs, writer);
+            if (writer is null) _machine.Replay(record);
+            else _machine.ReplayInTransaction(record, writer.ProducerId);
+        }
+
+        foreach (var (handle, response) in decision.Responses)
+        {
+            if (decision.RespondsImmediately) ((ShardCall)handle).Respond(response);
+            else shard.Respond((ShardCall)handle, response);
+        }
+    }
+}

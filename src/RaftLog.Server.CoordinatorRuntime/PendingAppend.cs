@@ -1,0 +1,43 @@
+using RaftLog.Coordination;
+using RaftLog.Replication.Partitions;
+
+namespace RaftLog.Server.CoordinatorRuntime;
+
+/// <summary>A shard's in-flight batch, with the responses and callbacks that wait for its commit.</summary>
+internal abstract class PendingAppend(CoordinatorShard shard) : ShardOperation, IProduceObserver
+{
+    private readonly List<CoordinatorResponse> _responses = [];
+
+    /// <summary>The batch size in bytes.</summary>
+    internal abstract int Bytes { get; }
+
+    /// <summary>True if the append failed, so the state machine may differ from the log. Valid after completion.</summary>
+    internal abstract bool HasFailed { get; }
+
+    /// <summary>The result of the append. Valid after completion.</summary>
+    internal ProduceOutcome Outcome { get; private set; }
+
+    /// <summary>The shard incarnation that appended the batch; see <see cref="InFlightBatches"/>.</summary>
+    internal int Generation { get; set; }
+
+    /// <summary>True once the partition has completed the append.</summary>
+    internal bool IsCompleted { get; set; }
+
+    /// <summary>Called when everything in the batch is committed; for work that no client waits for.</summary>
+    internal Action? Committed { get; set; }
+
+    /// <summary>The responses that wait for the commit.</summary>
+    internal IReadOnlyList<CoordinatorResponse> Responses => _responses;
+
+    internal void AddResponse(in CoordinatorResponse response) => _responses.Add(response);
+
+    /// <inheritdoc/>
+    public void Produced(int slot, in ProduceOutcome outcome)
+    {
+        Outcome = outcome;
+        shard.Post(this);
+    }
+
+    /// <inheritdoc/>
+    internal override void Execute(CoordinatorShard shard) => shard.Completed(this);
+}

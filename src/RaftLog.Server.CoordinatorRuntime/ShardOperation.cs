@@ -1,0 +1,11 @@
+namespace RaftLog.Server.CoordinatorRuntime;
+
+/// <summary>A unit of work posted to a <see cref="CoordinatorShard"/>.</summary>
+internal abstract class ShardOperation
+{
+    /// <summary>The link to the next operation. Only the mailbox may use it.</summary>
+    internal ShardOperation? Next { get; set; }
+
+    /// <summary>Runs the operation in the shard's drain loop.</summary>
+    internal abstract void Execute(CoordinatorShard shard);
+}

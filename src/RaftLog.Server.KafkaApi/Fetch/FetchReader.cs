@@ -1,0 +1,131 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Limits;
+
+namespace RaftLog.Server.KafkaApi.Fetch;
+
+/// <summary>Makes one read pass over a fetch's partitions, within a shared byte limit.</summary>
+/// <param name="bytesMax">The byte limit. The first batch is returned even if it is larger (KP-28).</param>
+/// <param name="onlyStable">True for read_committed.</param>
+/// <param name="mayBlock">Whether batches may be read from disk on this thread.</param>
+internal ref struct FetchReader(int bytesMax, bool onlyStable, bool mayBlock)
+{
+    /// <summary>Disk reads are skipped when fewer bytes than this remain, because the result would rarely fit.</summary>
+    private readonly int _remainingMin = Math.Max(1, bytesMax / 16);
+
+    private int _remaining = bytesMax;
+    private long _retainedBytes;
+
+    /// <summary>See <see cref="FetchOptions.RetainedBytesMax"/>.</summary>
+    internal long RetainedBytesMax { get; init; } = long.MaxValue;
+
+    /// <summary>True to enforce the byte limit even for the first batch, as for a throttled client.</summary>
+    internal bool HasHardByteLimit { get; init; }
+
+    /// <summary>Record bytes found.</summary>
+    internal long Bytes { get; private set; }
+
+    /// <summary>The bytes that count toward <c>min.bytes</c>. A partition with more data than fits counts as its full limit (KP-27).</summary>
+    internal long BytesReady { get; private set; }
+
+    /// <summary>True when a partition has an error or a diverging epoch.</summary>
+    internal bool HasErrorOrDivergence { get; private set; }
+
+    /// <summary>True when batches were skipped because they require a disk read.</summary>
+    internal bool NeedsDisk { get; private set; }
+
+    /// <summary>Reads one partition.</summary>
+    internal void Read(FetchTarget target)
+    {
+        if (target.Partition is not { } partition)
+        {
+            HasErrorOrDivergence = true;
+            return;
+        }
+
+        var status = partition.Status;
+        var error = Check(status, target.Query);
+        target.Begin(error, status);
+        if (error != ErrorCode.None)
+        {
+            HasErrorOrDivergence = true;
+            return;
+        }
+
+        if (FindDivergence(partition, target)) HasErrorOrDivergence = true;
+        else ReadBatches(partition, target);
+    }
+
+    private static ErrorCode Check(in PartitionStatus status, in FetchQuery query)
+    {
+        var fencing = Leadership.CheckEpoch(status, query.CurrentLeaderEpoch);
+        return fencing != ErrorCode.None ? fencing : Leadership.CheckLeader(status);
+    }
+
+    /// <summary>Detects log divergence from the client's last fetched epoch (KIP-595).</summary>
+    private static bool FindDivergence(Partition partition, FetchTarget target)
+    {
+        var lastFetchedEpoch = target.Query.LastFetchedEpoch;
+        if (lastFetchedEpoch < 0) return false;
+        var end = partition.EndOfEpoch(new Term(lastFetchedEpoch));
+        if (end.Term.Value == lastFetchedEpoch && end.EndOffset.Value >= target.Query.FetchOffset) return false;
+        target.SetDivergingEpoch(end);
+        return true;
+    }
+
+    private void ReadBatches(Partition partition, FetchTarget target)
+    {
+        var from = new Offset(target.Query.FetchOffset);
+        var limit = Math.Clamp(target.Query.BytesMax, 0, Math.Max(_remaining, 0));
+        var atLeastOne = Bytes == 0 && !HasHardByteLimit;
+        var isAlmostFull = !atLeastOne && _remaining < _remainingMin;
+        var read = mayBlock && !isAlmostFull
+            ? partition.ReadFromDisk(from, limit, atLeastOne, onlyStable)
+            : partition.Read(from, limit, atLeastOne, onlyStable);
+        switch (read.Status)
+        {
+            case ReadStatus.Ok:
+                AddRead(target, read, limit);
+                break;
+            case ReadStatus.NotInMemory when isAlmostFull:
+                BytesReady += limit;
+                break;
+            case ReadStatus.NotInMemory:
+                // Without room for a single byte there is nothing to fetch from the disk.
+                NeedsDisk |= limit > 0 || atLeastOne;
+                break;
+            case ReadStatus.NotYetServing:
+                target.SetResult(read.Partition, null);
+                break;
+            default:
+                HasErrorOrDivergence = true;
+                target.Begin(ErrorOf(read.Status), read.Partition);
+                break;
+        }
+    }
+
+    private void AddRead(FetchTarget target, in PartitionRead read, int limit)
+    {
+        target.SetResult(read.Partition, read.Batches);
+        var bytes = target.Bytes;
+        var end = bytes > 0 ? read.Batches!.EndOffset.Value : target.Query.FetchOffset; // not null when bytes > 0
+        Bytes += bytes;
+        var readable = onlyStable ? read.Partition.LastStableOffset : read.Partition.HighWatermark;
+        BytesReady += end < readable.Value ? Math.Max(bytes, limit) : bytes;
+        _remaining = (int)Math.Max(_remaining - bytes, 0);
+        _retainedBytes += read.Batches?.RetainedBytes ?? 0;
+        if (_retainedBytes > RetainedBytesMax) (BytesReady, _remaining) = (BytesReady + _remaining, 0);
+    }
+
+    private static ErrorCode ErrorOf(ReadStatus status) => status switch
+    {
+        ReadStatus.OffsetOutOfRange => ErrorCode.OffsetOutOfRange,
+        ReadStatus.NotLeader => ErrorCode.NotLeaderOrFollower,
+        ReadStatus.StorageError => ErrorCode.KafkaStorageError,
+        ReadStatus.Corrupt => ErrorCode.CorruptMessage,
+        ReadStatus.Closed => ErrorCode.UnknownTopicOrPartition,
+        _ => throw new InvariantBrokenException($"Read status {status} is not a failure."),
+    };
+}

@@ -1,0 +1,149 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.KafkaApi.Requests;
+
+namespace RaftLog.Server.KafkaApi.Fetch;
+
+/// <summary>Builds a fetch response from the read results.</summary>
+/// <param name="leadership">Provides leader hints.</param>
+/// <param name="metrics">Counts the bytes sent.</param>
+/// <param name="listener">The listener the request came in on.</param>
+/// <param name="version">The request version.</param>
+/// <param name="onlyStable">True for read_committed.</param>
+internal sealed class FetchResponseBuilder(Leadership leadership, IRequestMetrics metrics, string listener, short version, bool onlyStable)
+{
+    private const short LeaderHintsFromVersion = 16;
+
+    private FetchResponse.FetchableTopicResponse? _topic;
+    private List<(FetchResponse.PartitionData Row, RaftGroupId Group)>? _needLeaderHint;
+
+    internal FetchResponse Response { get; } = new();
+
+    /// <summary>The leases on the response's record batches.</summary>
+    internal BorrowedBatches Borrowed { get; } = new();
+
+    /// <summary>The first error in the response.</summary>
+    internal ErrorCode FirstError { get; private set; }
+
+    /// <summary>Builds a response in which every partition fails.</summary>
+    internal static FetchResponse Failed(FetchPlan plan, ErrorCode error)
+    {
+        var response = new FetchResponse { ErrorCode = error };
+        foreach (var target in plan.Targets)
+        {
+            var topic = new FetchResponse.FetchableTopicResponse { Topic = target.Query.TopicName, TopicId = target.Query.TopicId };
+            topic.Partitions.Add(new FetchResponse.PartitionData
+            {
+                PartitionIndex = target.Query.Partition,
+                ErrorCode = error,
+                HighWatermark = -1,
+                Records = WireRecords.Empty,
+            });
+            response.Responses.Add(topic);
+        }
+
+        return response;
+    }
+
+    /// <summary>Adds a partition and takes ownership of its batches.</summary>
+    internal void Add(FetchTarget target)
+    {
+        var row = new FetchResponse.PartitionData
+        {
+            PartitionIndex = target.Query.Partition,
+            ErrorCode = target.Error,
+            HighWatermark = -1,
+            Records = WireRecords.Empty,
+        };
+        if (target.Error == ErrorCode.None) Fill(row, target);
+        else Fail(row, target);
+        TopicOf(target.Query).Partitions.Add(row);
+    }
+
+    /// <summary>Completes the request. Leader hints are looked up later, just before the response is written.</summary>
+    internal void Respond(RequestContext context)
+    {
+        context.RecordError(FirstError);
+        if (_needLeaderHint is null) context.Respond(Response, Borrowed);
+        else context.RespondDeferred(ResponseWithHints, Borrowed);
+    }
+
+    private FetchResponse ResponseWithHints()
+    {
+        foreach (var (row, group) in _needLeaderHint!) // called only when the list exists
+        {
+            if (leadership.FindHint(group, listener) is { } hint) AddLeaderHint(row, hint);
+        }
+
+        return Response;
+    }
+
+    private void Fill(FetchResponse.PartitionData row, FetchTarget target)
+    {
+        if (target.HasOffsets)
+        {
+            var status = target.Status;
+            row.HighWatermark = status.HighWatermark.Value;
+            row.LastStableOffset = status.LastStableOffset.Value;
+            row.LogStartOffset = status.LogStartOffset.Value;
+        }
+
+        // Null for read_uncommitted: an empty list would claim that nothing was aborted (KP-32).
+        row.AbortedTransactions = onlyStable ? ListAborted(target) : null;
+        if (target.Diverging is { } end)
+        {
+            row.DivergingEpoch.Epoch = end.Term.Value;
+            row.DivergingEpoch.EndOffset = end.EndOffset.Value;
+        }
+
+        if (target.TakeBatches() is not { } batches) return;
+        Borrowed.Add(batches);
+        row.Records = new WireRecords(new BatchRecords(batches));
+        if (target.KnownName is { } name) metrics.Sent(name, batches.TotalBytes);
+    }
+
+    /// <summary>Lists aborted transactions by first offset, because some clients scan the list once, in step with the batches.</summary>
+    private static List<FetchResponse.AbortedTransaction> ListAborted(FetchTarget target)
+    {
+        var aborted = new PartitionRead(ReadStatus.Ok, target.Status, target.Batches).ListAborted();
+        var rows = new List<FetchResponse.AbortedTransaction>(aborted.Count);
+        for (var i = 0; i < aborted.Count; i++)
+            rows.Add(new FetchResponse.AbortedTransaction { ProducerId = aborted[i].ProducerId, FirstOffset = aborted[i].FirstOffset.Value });
+        rows.Sort(static (a, b) => a.FirstOffset.CompareTo(b.FirstOffset));
+        return rows;
+    }
+
+    private void Fail(FetchResponse.PartitionData row, FetchTarget target)
+    {
+        if (FirstError == ErrorCode.None) FirstError = target.Error;
+        if (version < LeaderHintsFromVersion || target.Group is not { } group) return;
+        if (target.Error is not (ErrorCode.NotLeaderOrFollower or ErrorCode.FencedLeaderEpoch)) return;
+        (_needLeaderHint ??= []).Add((row, group));
+    }
+
+    private void AddLeaderHint(FetchResponse.PartitionData row, in LeaderHint hint)
+    {
+        var leader = hint.Known.Leader.Value;
+        row.CurrentLeader.LeaderId = leader;
+        row.CurrentLeader.LeaderEpoch = hint.Known.Epoch.Value;
+        if (Response.NodeEndpoints.Exists(known => known.NodeId == leader)) return;
+        Response.NodeEndpoints.Add(new FetchResponse.NodeEndpoint
+        {
+            NodeId = leader,
+            Host = hint.Endpoint.Host,
+            Port = hint.Endpoint.Port,
+            Rack = hint.Rack,
+        });
+    }
+
+    private FetchResponse.FetchableTopicResponse TopicOf(in FetchQuery query)
+    {
+        if (_topic is not null && _topic.TopicId == query.TopicId && _topic.Topic == query.TopicName) return _topic;
+        _topic = new FetchResponse.FetchableTopicResponse { Topic = query.TopicName, TopicId = query.TopicId };
+        Response.Responses.Add(_topic);
+        return _topic;
+    }
+}

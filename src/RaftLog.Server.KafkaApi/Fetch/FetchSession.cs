@@ -1,0 +1,71 @@
+namespace RaftLog.Server.KafkaApi.Fetch;
+
+/// <summary>
+/// A fetch session (KIP-227). Remembers a client's partitions, so that requests and responses carry only changes. Guarded by the cache's lock, except
+/// the targets, which are owned by the operation using the session.
+/// </summary>
+/// <param name="id">Positive; unguessable, as nothing ties a session to a connection.</param>
+/// <param name="usesTopicIds">Whether its requests name topics by id.</param>
+internal sealed class FetchSession(int id, bool usesTopicIds)
+{
+    private readonly Dictionary<FetchKey, FetchTarget> _byKey = [];
+    private readonly List<FetchTarget> _targets = [];
+    private readonly List<FetchTarget> _served = [];
+
+    internal int Id => id;
+
+    internal bool UsesTopicIds => usesTopicIds;
+
+    /// <summary>The epoch of the next request.</summary>
+    internal int NextEpoch { get; private set; } = 1;
+
+    /// <summary>True while a request of the fetch session is in flight. Clients send one at a time.</summary>
+    internal bool IsInUse { get; set; }
+
+    /// <summary>The time of last use, on the broker's monotonic clock.</summary>
+    internal long LastUsedTimestamp { get; set; }
+
+    /// <summary>The partitions in read order, least recently served first.</summary>
+    internal IReadOnlyList<FetchTarget> Targets => _targets;
+
+    /// <summary>Adds a partition or updates its fetch parameters.</summary>
+    internal void Put(FetchQuery query)
+    {
+        if (_byKey.TryGetValue(query.Key, out var target))
+        {
+            target.Query = query;
+            return;
+        }
+
+        target = new FetchTarget(query);
+        _byKey.Add(query.Key, target);
+        _targets.Add(target);
+    }
+
+    /// <summary>Removes partitions.</summary>
+    internal void Forget(HashSet<FetchKey> keys)
+    {
+        foreach (var key in keys) _byKey.Remove(key);
+        _targets.RemoveAll(target => keys.Contains(target.Query.Key));
+    }
+
+    /// <summary>
+    /// Moves partitions that returned records in the last response to the end. Every partition eventually comes first, which is the only position
+    /// where an oversized batch is returned (KP-28).
+    /// </summary>
+    internal void Rotate()
+    {
+        foreach (var target in _targets)
+        {
+            if (target.WasServed) _served.Add(target);
+        }
+
+        _targets.RemoveAll(static target => target.WasServed);
+        _targets.AddRange(_served);
+        foreach (var target in _served) target.WasServed = false;
+        _served.Clear();
+    }
+
+    /// <summary>Increments the epoch. It wraps to 1, because 0 requests a new session.</summary>
+    internal void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+}

@@ -1,0 +1,161 @@
+using System.Security.Cryptography;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Limits;
+
+namespace RaftLog.Server.KafkaApi.Fetch;
+
+/// <summary>
+/// A broker's fetch sessions, limited by session and partition count. When full, evicts the least recently used session if it has been idle long
+/// enough. Otherwise the new client is served without a session, which clients accept. Thread-safe.
+/// </summary>
+internal sealed class FetchSessionCache(FetchOptions options, TimeProvider time)
+{
+    private const int FinalEpoch = -1;
+    private const int InitialEpoch = 0;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<int, FetchSession> _sessions = [];
+    private int _partitions;
+
+    /// <summary>Open sessions.</summary>
+    internal int Count
+    {
+        get
+        {
+            lock (_lock) return _sessions.Count;
+        }
+    }
+
+    /// <summary>Resolves a request's partitions, taking its session into account.</summary>
+    internal FetchPlan Plan(FetchRequest request, short version)
+    {
+        var usesTopicIds = version >= 13;
+        lock (_lock)
+        {
+            if (request.SessionEpoch is not (FinalEpoch or InitialEpoch)) return Continue(request, usesTopicIds);
+
+            // The initial and final epochs both close the named session, even if its last fetch is still waiting.
+            if (request.SessionId != 0 && _sessions.TryGetValue(request.SessionId, out var old)) Remove(old);
+            if (request.SessionEpoch == FinalEpoch) return FetchPlan.Full(TargetsOf(request), null);
+            var session = TryOpen(request, usesTopicIds);
+            return session is null ? FetchPlan.Full(TargetsOf(request), null) : FetchPlan.Full([.. session.Targets], session);
+        }
+    }
+
+    /// <summary>Releases a session after its request has completed.</summary>
+    internal void Return(FetchSession session)
+    {
+        lock (_lock)
+        {
+            session.IsInUse = false;
+            session.Rotate();
+            session.LastUsedTimestamp = time.GetTimestamp();
+        }
+    }
+
+    private FetchPlan Continue(FetchRequest request, bool usesTopicIds)
+    {
+        if (!_sessions.TryGetValue(request.SessionId, out var session)) return FetchPlan.Failed(ErrorCode.FetchSessionIdNotFound);
+        if (session.UsesTopicIds != usesTopicIds) return FetchPlan.Failed(ErrorCode.FetchSessionTopicIdError);
+        if (session.NextEpoch != request.SessionEpoch || session.IsInUse) return FetchPlan.Failed(ErrorCode.InvalidFetchSessionEpoch);
+        var before = session.Targets.Count;
+        Forget(session, request);
+        foreach (var topic in request.Topics)
+        {
+            foreach (var partition in topic.Partitions) session.Put(QueryOf(topic, partition));
+        }
+
+        _partitions += session.Targets.Count - before;
+        if (_partitions > options.SessionPartitionsMax || HasOversizedName(request))
+        {
+            // As after an eviction, the client continues with a full fetch.
+            Remove(session);
+            return FetchPlan.Failed(ErrorCode.FetchSessionIdNotFound);
+        }
+
+        session.Advance();
+        Use(session);
+        return FetchPlan.Incremental([.. session.Targets], session);
+    }
+
+    /// <summary>A session retains its topic names, also those that no topic can have.</summary>
+    private static bool HasOversizedName(FetchRequest request) => request.Topics.Exists(static topic => topic.Topic.Length > TopicNames.LengthMax);
+
+    private static void Forget(FetchSession session, FetchRequest request)
+    {
+        if (request.ForgottenTopicsData.Count == 0) return;
+        var keys = new HashSet<FetchKey>();
+        foreach (var topic in request.ForgottenTopicsData)
+        {
+            foreach (var partition in topic.Partitions) keys.Add(new FetchKey(topic.Topic, topic.TopicId, partition));
+        }
+
+        session.Forget(keys);
+    }
+
+    private FetchSession? TryOpen(FetchRequest request, bool usesTopicIds)
+    {
+        var partitions = request.Topics.Sum(static topic => topic.Partitions.Count);
+        if (partitions == 0 || HasOversizedName(request) || !TryMakeRoom(partitions)) return null;
+        int id;
+        do id = RandomNumberGenerator.GetInt32(1, int.MaxValue);
+        while (_sessions.ContainsKey(id));
+        var session = new FetchSession(id, usesTopicIds);
+        foreach (var topic in request.Topics)
+        {
+            foreach (var partition in topic.Partitions) session.Put(QueryOf(topic, partition));
+        }
+
+        _sessions.Add(id, session);
+        _partitions += session.Targets.Count;
+        Use(session);
+        return session;
+    }
+
+    private bool TryMakeRoom(int partitions)
+    {
+        if (partitions > options.SessionPartitionsMax) return false;
+        while (_sessions.Count >= options.SessionsMax || _partitions + partitions > options.SessionPartitionsMax)
+        {
+            var oldest = _sessions.Values.Where(static session => !session.IsInUse).MinBy(static session => session.LastUsedTimestamp);
+            if (oldest is null || time.GetElapsedTime(oldest.LastUsedTimestamp) < options.SessionEvictionAge) return false;
+            Remove(oldest);
+        }
+
+        return true;
+    }
+
+    private void Use(FetchSession session)
+    {
+        session.IsInUse = true;
+        session.LastUsedTimestamp = time.GetTimestamp();
+    }
+
+    private void Remove(FetchSession session)
+    {
+        _sessions.Remove(session.Id);
+        _partitions -= session.Targets.Count;
+    }
+
+    private static List<FetchTarget> TargetsOf(FetchRequest request)
+    {
+        List<FetchTarget> targets = [];
+        foreach (var topic in request.Topics)
+        {
+            foreach (var partition in topic.Partitions) targets.Add(new FetchTarget(QueryOf(topic, partition)));
+        }
+
+        return targets;
+    }
+
+    private static FetchQuery QueryOf(FetchRequest.FetchTopic topic, FetchRequest.FetchPartition partition) => new(
+        topic.Topic,
+        topic.TopicId,
+        partition.Partition,
+        partition.CurrentLeaderEpoch,
+        partition.FetchOffset,
+        partition.LastFetchedEpoch,
+        partition.PartitionMaxBytes);
+}

@@ -1,0 +1,115 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Storage.Log;
+
+namespace RaftLog.Server.KafkaApi.Fetch;
+
+/// <summary>
+/// One partition of a fetch: its parameters and the result so far. Lives as long as its session, if any. Not thread-safe: one operation owns it at a
+/// time.
+/// </summary>
+internal sealed class FetchTarget(FetchQuery query)
+{
+    private const long NeverSent = long.MinValue;
+
+    private long _sentHighWatermark = NeverSent;
+    private long _sentLogStartOffset = NeverSent;
+
+    /// <summary>The fetch parameters.</summary>
+    internal FetchQuery Query { get; set; } = query;
+
+    /// <summary>The topic's name when it is known, for metrics.</summary>
+    internal string? KnownName { get; private set; }
+
+    /// <summary>The partition's Raft group; null if unknown.</summary>
+    internal RaftGroupId? Group { get; private set; }
+
+    /// <summary>The local replica. If null, <see cref="Error"/> gives the reason.</summary>
+    internal Partition? Partition { get; private set; }
+
+    /// <summary>The partition-level error, if any.</summary>
+    internal ErrorCode Error { get; private set; }
+
+    /// <summary>The partition's status at the time of the read. Valid only if <see cref="Partition"/> is set.</summary>
+    internal PartitionStatus Status { get; private set; }
+
+    /// <summary>The batches found; null when there are none.</summary>
+    internal BatchLease? Batches { get; private set; }
+
+    /// <summary>The point where the client's log diverges from this replica's. Null if it does not diverge or the client sent no epoch.</summary>
+    internal EpochEnd? Diverging { get; private set; }
+
+    /// <summary>Record bytes found.</summary>
+    internal long Bytes => Batches?.TotalBytes ?? 0;
+
+    /// <summary>Sets the replica to read, or the lookup error, at the start of a fetch.</summary>
+    internal void Resolve(string? name, RaftGroupId? group, Partition? partition, ErrorCode error)
+    {
+        KnownName = name;
+        Group = group;
+        Partition = partition;
+        Begin(error, default);
+    }
+
+    /// <summary>Fails the partition with an authorization error and releases its batches.</summary>
+    internal void MarkUnauthorized() => Begin(ErrorCode.TopicAuthorizationFailed, default);
+
+    /// <summary>Resets the result for a new read pass.</summary>
+    internal void Begin(ErrorCode error, in PartitionStatus status)
+    {
+        Release();
+        Error = error;
+        Status = status;
+        Diverging = null;
+    }
+
+    /// <summary>Stores the read result, which may have no batches.</summary>
+    internal void SetResult(in PartitionStatus status, BatchLease? batches)
+    {
+        Status = status;
+        Batches = batches;
+    }
+
+    /// <summary>Records that the client's log has diverged.</summary>
+    internal void SetDivergingEpoch(EpochEnd end) => Diverging = end;
+
+    /// <summary>Releases the batches.</summary>
+    internal void Release()
+    {
+        Batches?.Dispose();
+        Batches = null;
+    }
+
+    /// <summary>Transfers ownership of the batches to the caller, which must dispose them.</summary>
+    internal BatchLease? TakeBatches()
+    {
+        var batches = Batches;
+        Batches = null;
+        return batches;
+    }
+
+    /// <summary>
+    /// False while a new leader's high watermark may be lower than the previous leader reported. Clients would see it go backwards and mistake an
+    /// earlier offset for the log end. They get -1 (unknown) or no row instead (KP-23).
+    /// </summary>
+    internal bool HasOffsets => Error == ErrorCode.None && Status.CanServe;
+
+    /// <summary>True when an incremental response must include this partition (KIP-227).</summary>
+    internal bool HasChanges =>
+        Error != ErrorCode.None
+        || Bytes > 0
+        || Diverging is not null
+        || (HasOffsets && (Status.HighWatermark.Value != _sentHighWatermark || Status.LogStartOffset.Value != _sentLogStartOffset));
+
+    /// <summary>Set when a response includes records for this partition; cleared when the session rotates.</summary>
+    internal bool WasServed { get; set; }
+
+    /// <summary>Records the offsets sent to the client. Offsets that were withheld, for example after an error, are sent next time.</summary>
+    internal void MarkSent()
+    {
+        WasServed = Bytes > 0;
+        _sentHighWatermark = HasOffsets ? Status.HighWatermark.Value : NeverSent;
+        _sentLogStartOffset = HasOffsets ? Status.LogStartOffset.Value : NeverSent;
+    }
+}

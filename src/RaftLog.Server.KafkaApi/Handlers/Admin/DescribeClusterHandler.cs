@@ -1,0 +1,67 @@
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.KafkaApi.Handlers.Admin;
+
+/// <summary>DescribeCluster (key 60), versions 0-2.</summary>
+/// <remarks>v1 endpoint type; v2 fenced brokers. Only brokers are described: there are no separate controllers. Divergences from Kafka: none.</remarks>
+internal sealed class DescribeClusterHandler(IAuthorizer authorizer, IClusterMetadata cluster)
+    : SyncRequestHandler<DescribeClusterRequest, DescribeClusterResponse>
+{
+    private const sbyte Brokers = 1;
+    private const sbyte Controllers = 2;
+    private const string WrongEndpoint =
+        "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER";
+
+    /// <inheritdoc/>
+    protected override DescribeClusterResponse Process(RequestContext context, DescribeClusterRequest request)
+    {
+        if (request.EndpointType == Controllers)
+            return Failed(context, ErrorCode.MismatchedEndpointType, WrongEndpoint);
+        if (request.EndpointType != Brokers)
+            return Failed(context, ErrorCode.UnsupportedEndpointType, $"Unsupported endpoint type {request.EndpointType}");
+        var image = cluster.Image;
+        var response = new DescribeClusterResponse
+        {
+            ClusterId = cluster.ClusterId,
+            EndpointType = Brokers,
+            ClusterAuthorizedOperations = OperationsOf(context, request),
+            ControllerId = ReachableBrokers.ControllerOn(cluster, image, context.Client.Listener),
+        };
+        foreach (var (broker, endpoint) in ReachableBrokers.On(image, context.Client.Listener, request.IncludeFencedBrokers))
+        {
+            response.Brokers.Add(new DescribeClusterResponse.DescribeClusterBroker
+            {
+                BrokerId = broker.Id.Value,
+                Host = endpoint.Host,
+                Port = endpoint.Port,
+                Rack = broker.Rack,
+                IsFenced = broker.IsFenced,
+            });
+        }
+
+        return response;
+    }
+
+    /// <inheritdoc/>
+    protected override DescribeClusterResponse BuildErrorResponse(RequestContext context, DescribeClusterRequest request, ErrorCode error) =>
+        Failed(context, error, KafkaErrorMessages.Of(error));
+
+    private static DescribeClusterResponse Failed(RequestContext context, ErrorCode error, string? message)
+    {
+        context.RecordError(error);
+        return new DescribeClusterResponse { ErrorCode = error, ErrorMessage = message };
+    }
+
+    /// <summary>Returns the authorized operations, or none if the client may not describe the cluster.</summary>
+    private int OperationsOf(RequestContext context, DescribeClusterRequest request)
+    {
+        if (!request.IncludeClusterAuthorizedOperations) return AuthorizedOperations.NotRequested;
+        return authorizer.AllowsCluster(context, AclOperation.Describe)
+            ? AuthorizedOperations.OnCluster(authorizer, context)
+            : 0;
+    }
+}

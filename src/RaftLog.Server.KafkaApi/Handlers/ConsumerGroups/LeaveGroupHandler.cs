@@ -1,0 +1,40 @@
+using RaftLog.Coordination;
+using RaftLog.Coordination.ConsumerGroups;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.Server.KafkaApi.Requests;
+using RaftLog.Server.Security.Authorization;
+
+namespace RaftLog.Server.KafkaApi.Handlers.ConsumerGroups;
+
+/// <summary>LeaveGroup (key 13), versions 0-5.</summary>
+/// <remarks>v3 multiple members, with per-member errors; v4 flexible; v5 reason. Divergences from Kafka: none.</remarks>
+internal sealed class LeaveGroupHandler(IAuthorizer authorizer, GroupCoordinator coordinator)
+    : GroupHandler<LeaveGroupRequest, LeaveGroupResponse>(coordinator)
+{
+    /// <inheritdoc/>
+    protected override void Handle(RequestContext context, LeaveGroupRequest request)
+    {
+        if (!authorizer.AllowsGroup(context, AclOperation.Read, request.GroupId))
+        {
+            Deny(context, request, ErrorCode.GroupAuthorizationFailed);
+            return;
+        }
+
+        PostToCoordinator(
+            context,
+            request.GroupId,
+            request,
+            static (GroupMachine machine, in GroupCaller caller, LeaveGroupRequest requested, in DecisionTime now) => machine.DecideLeave(caller, requested, now));
+    }
+
+    /// <inheritdoc/>
+    protected override LeaveGroupResponse BuildErrorResponse(RequestContext context, LeaveGroupRequest request, ErrorCode error) => new() { ErrorCode = error };
+
+    /// <inheritdoc/>
+    protected override ErrorCode ErrorOf(LeaveGroupResponse response) =>
+        response.ErrorCode != ErrorCode.None
+            ? response.ErrorCode
+            : response.Members.Select(static member => member.ErrorCode).FirstOrDefault(static error => error != ErrorCode.None);
+}

@@ -1,0 +1,58 @@
+using Microsoft.Extensions.Logging;
+using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
+
+namespace RaftLog.Server.KafkaApi.Requests;
+
+/// <summary>A handler of an API that is off the hot path and may await, such as those that change the cluster's metadata.</summary>
+/// <param name="logger">For failures after the first await; before it, the dispatcher logs.</param>
+internal abstract class AsyncRequestHandler<TRequest, TResponse>(ILogger logger) : RequestHandler<TRequest, TResponse>
+    where TRequest : class, IKafkaMessage<TRequest>
+    where TResponse : class, IKafkaMessage<TResponse>
+{
+    /// <summary>The logger for failed requests.</summary>
+    protected ILogger Logger => logger;
+
+    /// <inheritdoc/>
+    protected sealed override void Handle(RequestContext context, TRequest request)
+    {
+        var processing = ProcessAsync(context, request);
+        if (processing.IsCompletedSuccessfully) context.Respond(processing.Result);
+        else _ = FinishAsync(context, request, processing);
+    }
+
+    /// <summary>Builds the response. Must not block, and must copy any request bytes that it needs before its first await.</summary>
+    protected abstract Task<TResponse> ProcessAsync(RequestContext context, TRequest request);
+
+    private async Task FinishAsync(RequestContext context, TRequest request, Task<TResponse> processing)
+    {
+        try
+        {
+            context.Respond(await processing);
+        }
+        catch (MetadataUnavailableException e)
+        {
+            context.RecordError(e.Error);
+            Respond(context, BuildErrorResponse(context, request, e.Error));
+        }
+        catch (TimeoutException)
+        {
+            // The client's timeout expired. The operation may still complete.
+            context.RecordError(ErrorCode.RequestTimedOut);
+            Respond(context, BuildErrorResponse(context, request, ErrorCode.RequestTimedOut));
+        }
+#pragma warning disable CA1031 // The request's exception boundary; see RequestDispatcher.
+        catch (Exception e)
+#pragma warning restore CA1031
+        {
+            RequestLog.RequestFailed(logger, context.Api, context.Version, context.Client, e);
+            HandlerFailure.Respond(this, context, request);
+        }
+    }
+
+    private static void Respond(RequestContext context, TResponse? response)
+    {
+        if (response is null) context.CloseConnection();
+        else context.Respond(response);
+    }
+}

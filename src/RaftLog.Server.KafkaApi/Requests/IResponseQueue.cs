@@ -1,0 +1,30 @@
+namespace RaftLog.Server.KafkaApi.Requests;
+
+/// <summary>Receives responses and keeps them in the connection's request order.</summary>
+internal interface IResponseQueue
+{
+    /// <summary>Signals that the response to <paramref name="request"/> is ready. Called once per request, on any thread.</summary>
+    void Completed(RequestContext request);
+
+    /// <summary>Adjusts the connection's count of actual or expected unsent response bytes.</summary>
+    void Retain(long bytes);
+
+    /// <summary>Adjusts the broker-wide count of response memory, which determines <see cref="MemoryPressure"/>.</summary>
+    void Hold(long bytes)
+    {
+        // Only queues backed by a client connection track this.
+    }
+
+    /// <summary>Pauses or resumes reading. Pauses nest: reading continues once each has been resumed. Thread-safe; does not block.</summary>
+    void PauseReading(bool isPaused)
+    {
+        // Only queues backed by a client connection can pause.
+    }
+
+    /// <summary>Mutes a client that has exceeded a quota. Thread-safe; does not block.</summary>
+    /// <returns>The time by which the mute was extended.</returns>
+    TimeSpan Mute(TimeSpan duration) => TimeSpan.Zero; // only client connections can be muted
+
+    /// <summary>The state of the memory for the unsent responses of all clients.</summary>
+    MemoryPressure MemoryPressure => MemoryPressure.None;
+}

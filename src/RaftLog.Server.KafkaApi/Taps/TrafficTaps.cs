@@ -1,0 +1,54 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.KafkaApi.Requests;
+
+namespace RaftLog.Server.KafkaApi.Taps;
+
+/// <summary>
+/// Lets diagnostics observe produces and fetches temporarily. With no open tap, a request pays only for reading <see cref="AreOpen"/>. Thread-safe.
+/// </summary>
+internal sealed class TrafficTaps
+{
+    /// <summary>The maximum number of open taps. Each adds work to every request.</summary>
+    internal const int OpenMax = 8;
+
+    private readonly Lock _lock = new();
+    private volatile TrafficTap[] _open = [];
+
+    internal bool AreOpen => _open.Length > 0;
+
+    /// <returns>False when too many are open.</returns>
+    internal bool TryOpen(TrafficTap tap)
+    {
+        lock (_lock)
+        {
+            if (_open.Length == OpenMax) return false;
+            _open = [.. _open, tap];
+            return true;
+        }
+    }
+
+    internal void Close(TrafficTap tap)
+    {
+        lock (_lock) _open = Array.FindAll(_open, other => other != tap);
+    }
+
+    /// <summary>Records an accepted batch.</summary>
+    internal void Produced(RaftGroupId group, int bytes, in ProduceTimes times)
+    {
+        foreach (var tap in _open) tap.Produced(group, bytes, times);
+    }
+
+    /// <summary>Records a rejected batch.</summary>
+    internal void Rejected(RaftGroupId group, ErrorCode error, string? message)
+    {
+        foreach (var tap in _open) tap.Rejected(group, error, message);
+    }
+
+    /// <summary>Records a partition's fetch response, with or without records.</summary>
+    internal void Fetched(ClientName client, RaftGroupId group, long offset, bool hasRecords)
+    {
+        foreach (var tap in _open) tap.Fetched(client, group, offset, hasRecords);
+    }
+}

@@ -1,0 +1,16 @@
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.Security.Authorization;
+
+/// <summary>The authorizer used when ACLs are disabled.</summary>
+internal sealed class AllowAll : IAuthorizer
+{
+    /// <inheritdoc/>
+    public bool HasAcls => false;
+
+    /// <inheritdoc/>
+    public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial) => true;
+
+    /// <inheritdoc/>
+    public bool AllowsAny(IAuthorizableRequest context, AclOperation operation, AclResource resource) => true;
+}

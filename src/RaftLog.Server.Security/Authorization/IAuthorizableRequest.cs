@@ -1,0 +1,16 @@
+using RaftLog.Protocol;
+
+namespace RaftLog.Server.Security.Authorization;
+
+/// <summary>The parts of a request that authorization and auditing need. Kafka calls this <c>AuthorizableRequestContext</c>.</summary>
+internal interface IAuthorizableRequest
+{
+    /// <summary>The client that sent the request.</summary>
+    ClientIdentity Client { get; }
+
+    /// <summary>The requested API.</summary>
+    ApiKey Api { get; }
+
+    /// <summary>The request's <c>client.id</c>; empty if it has none.</summary>
+    string ClientId { get; }
+}

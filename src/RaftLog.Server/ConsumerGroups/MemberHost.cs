@@ -1,8 +1,0 @@
-namespace RaftLog.Server.ConsumerGroups;
-
-/// <summary>The client host of a group member.</summary>
-internal static class MemberHost
-{
-    /// <summary>Strips the leading slash that Kafka puts on member addresses.</summary>
-    internal static string AddressOf(string clientHost) => clientHost.TrimStart('/');
-}
