@@ -314,7 +314,7 @@ public sealed partial class Cluster
     private void Recover()
     {
         // What is still on its way belongs to the time before: a late TimeoutNow, say, deposes a leader as it should, and the election takes a moment.
-        var settled = Math.Max(_network.LastArrival, _machines.Max(node => node.PausedUntil)) + World.Ms(ElectionTimeoutMs);
+        var settled = Math.Max(Math.Max(_network.LastArrival, _world.LastDeferral), _machines.Max(node => node.PausedUntil)) + World.Ms(ElectionTimeoutMs);
         _network.Heal();
         _invariants.Transactions?.KillProducers();
         foreach (var node in _machines) Heal(node);

@@ -70,5 +70,8 @@ internal static class RegressionSeeds
 
         // The fsync that records the end of a refill fails, so a power cut brings the refill back.
         (9309301, 2000),
+
+        // A pause defers a leadership transfer request until after its node has restarted and the cluster has converged.
+        (9402592, 2000),
     ];
 }

@@ -22,6 +22,9 @@ internal sealed class World(ulong seed, TextWriter? trace)
     /// <summary>Ticks of 100 ns since the start.</summary>
     internal long Now { get; private set; }
 
+    /// <summary>The latest time to which a pause has deferred an event. A request stays deferred even if its node restarts earlier.</summary>
+    internal long LastDeferral { get; private set; }
+
     internal ulong TraceHash { get; private set; } = 14695981039346656037;
 
     internal void At(long delay, Action action, bool counts = true) => _due.Enqueue((null, 0, counts, action), (Now + delay, _sequence++));
@@ -48,6 +51,7 @@ internal sealed class World(ulong seed, TextWriter? trace)
             if (node.PausedUntil > Now)
             {
                 _due.Enqueue(item, (node.PausedUntil, _sequence++));
+                LastDeferral = Math.Max(LastDeferral, node.PausedUntil);
                 return null;
             }
         }
