@@ -47,7 +47,7 @@ internal static class BrokerKeys
             new ValueKey<MetricsOptions, bool>("kafkaNames", new TrueOrFalse(), o => o.KafkaNames, (o, v) => o.KafkaNames = v,
                 "Also the series of kafka_exporter and of the JMX exporter, for dashboards and alerts that were made for Kafka.")),
         SecurityKeys.Root(),
-        new NotSupportedKey<BrokerOptions>("quotas", "quotas are not supported by this version"),
+        new NotSupportedKey<BrokerOptions>("quotas", "quotas are stored in the cluster: use 'raftlog quota set'"),
         new NotSupportedKey<BrokerOptions>("telemetry", "OTLP export is not supported by this version; see /metrics"),
     ];
 

@@ -15,7 +15,8 @@ internal static class ListenerTlsChecks
             if (!errors.IsValid(security)) continue;
             if (!listener.Security.IsEncrypted())
             {
-                if (IsSet(listener.Tls)) errors.Add(section, $"has no effect while {security} is {Word(listener.Security)}; set that to tls, or remove this key");
+                var encrypted = listener.Security == ListenerSecurity.SaslPlaintext ? ListenerSecurity.SaslTls : ListenerSecurity.Tls;
+                if (IsSet(listener.Tls)) errors.Add(section, $"has no effect while {security} is {Word(listener.Security)}; set that to {Word(encrypted)}, or remove this key");
             }
             else if (listener.Tls.Certificate is null)
             {

@@ -52,7 +52,7 @@ public class ConfigurationErrorTests
 
         // What this version does not have is refused, never ignored.
         { "admin:\n  auth: true", ["broker.yaml:2:3: admin.auth: unknown key; configure authentication with admin.tls and admin.tokenFile"] },
-        { "quotas: {}", ["broker.yaml:1:1: quotas: unknown key; quotas are not supported by this version"] },
+        { "quotas: {}", ["broker.yaml:1:1: quotas: unknown key; quotas are stored in the cluster: use 'raftlog quota set'"] },
 
         // Between keys.
         { "listeners:\n  - tls: { certificate: a }", ["broker.yaml:2:5: listeners.0.tls: has no effect while listeners.0.security is plaintext; set that to tls, or remove this key"] },
@@ -320,4 +320,10 @@ public class ConfigurationErrorTests
         public string? ProblemWith(string name, string value) =>
             name == "cleanup.policy" && value is not ("delete" or "compact") ? $"'{value}' is neither delete nor compact" : null;
     }
+
+    [Fact]
+    public void Advice_for_an_unused_tls_section_keeps_sasl_on() =>
+        Assert.Contains(
+            Load.Set("listeners.0.security=saslPlaintext", "listeners.0.tls.key=a").Lines(),
+            static line => line.EndsWith("set that to saslTls, or remove this key", StringComparison.Ordinal));
 }
