@@ -118,7 +118,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
             _peakKeyMapBytes <= _keyMapBytes && _peakBytes <= _keyMapBytes + OtherBytesMax,
             $"{_peakKeyMapBytes >> 10} of {_keyMapBytes >> 10} KiB for keys, {_peakBytes >> 20} of {(_keyMapBytes + OtherBytesMax) >> 20} MiB resident");
         var failure = cluster.Running.SelectMany(i => File.ReadLines(cluster.LogOf(i)))
-            .FirstOrDefault(static line => line.Contains("failed on this broker", StringComparison.Ordinal) || line.Contains("is corrupt", StringComparison.Ordinal));
+            .FirstOrDefault(static line => line.Contains("failed on this broker", StringComparison.Ordinal) || line.Contains("is corrupt", StringComparison.Ordinal) || line.Contains("Corruption detected", StringComparison.Ordinal));
         verdict.Check("no pass failed, and no kill left damage", failure is null, failure ?? "none is logged");
     }
 
