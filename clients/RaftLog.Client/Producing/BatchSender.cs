@@ -41,6 +41,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     private long _producerId = -1;
     private bool _isRequestingProducerId;
     private int _wakes;
+    private RaftLogException? _fatalFailure;
 
     /// <summary>
     /// The thread pool's execution context. Work started on a caller's thread outlives the call, so it must not capture the caller's context.
@@ -142,6 +143,12 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     {
         Dispose();
         var failure = new RaftLogException("The producer", new Problem(ErrorCode.UnknownServerError, null, $"Internal client error: {e.Message}", e), TimeSpan.Zero);
+        _fatalFailure = failure;
+        FailQueues(failure);
+    }
+
+    private void FailQueues(RaftLogException failure)
+    {
         _transaction?.Fail(failure);
         while (_scheduled.TryDequeue(out var queue)) _queues.Add(queue);
         foreach (var queue in _queues) queue.FailFatally(failure);
@@ -174,6 +181,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     {
         while (_completed.TryDequeue(out var exchange)) HandleCompleted(exchange, now);
         while (_posted.TryDequeue(out var message)) message(now);
+        if (_fatalFailure is not null) FailQueues(_fatalFailure); // includes partitions first used after the failure
         if (_isDisposed) return;
         while (_scheduled.TryDequeue(out var queue)) Route(queue, now);
         while (_due.TryPeek(out var queue, out var at) && at <= now)

@@ -1,12 +1,13 @@
 using RaftLog.Client.Producing;
 using RaftLog.Client.Serialization;
+using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
 
 namespace RaftLog.Client.Tests.Producing;
 
-public class SenderFailureTests
+public class SenderFailureTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
 {
     [Fact]
     public void A_failed_sender_returns_the_memory_of_its_batches_exactly_once()
@@ -31,5 +32,34 @@ public class SenderFailureTests
 
         queue.OnWritten(inFlight, baseOffset: 0, now: 0);
         Assert.Equal(0, budget.HeldBytes);
+    }
+
+    [Fact]
+    public async Task A_failed_sender_also_fails_the_records_of_a_partition_that_it_has_not_seen()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await using var client = broker.Connect(static o => o.TimeProvider = new FailingSenderTimer());
+        await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.FromSeconds(30) });
+
+        for (var i = 0; i < 2; i++)
+        {
+            var delivery = await producer.EnqueueAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: ct);
+            var failure = await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(ct).WaitAsync(TimeSpan.FromMinutes(1), ct));
+            Assert.Contains("Internal client error", failure.Message, StringComparison.Ordinal);
+        }
+    }
+
+    private sealed class FailingSenderTimer : TimeProvider, ITimer
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            state is BatchSender ? this : base.CreateTimer(callback, state, dueTime, period);
+
+        public bool Change(TimeSpan dueTime, TimeSpan period) => throw new InvalidOperationException("Injected fault.");
+
+        public void Dispose()
+        {
+        }
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 }
