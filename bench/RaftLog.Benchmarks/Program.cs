@@ -3,7 +3,7 @@ using RaftLog.Benchmarks;
 
 // dotnet run -c Release --project bench/RaftLog.Benchmarks -- --filter '*Crc32C*' --job short
 //   dotnet run -c Release --project bench/RaftLog.Benchmarks -- core
-// The latter counts by processor time, so that it means something on a busy machine too.
+// The latter measures CPU time, so its result is meaningful on a busy machine too.
 if (args is ["core"])
 {
     CoreRate.Print();

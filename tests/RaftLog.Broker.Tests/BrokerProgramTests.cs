@@ -234,7 +234,10 @@ public sealed class BrokerProgramTests : IDisposable
         }
     }
 
-    /// <summary>A clock that tells when somebody begins to wait on it. It starts now, because the start is measured against the process's.</summary>
+    /// <summary>
+    /// A clock that signals when a caller starts waiting on it. It starts at the current time, because startup is measured from the process start
+    /// time.
+    /// </summary>
     private sealed class ObservedTime() : FakeTimeProvider(System.GetUtcNow())
     {
         private readonly TaskCompletionSource _timerMade = new(TaskCreationOptions.RunContinuationsAsynchronously);

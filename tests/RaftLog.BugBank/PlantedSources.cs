@@ -25,7 +25,7 @@ internal static class PlantedSources
         #pragma warning disable CS1591 // What each bug does is described in the bank, once.
         namespace RaftLog;
 
-        /// <summary>The bugs of the bank: planted, and off until somebody sets one.</summary>
+        /// <summary>The planted bugs. Each is disabled until its flag is set.</summary>
         public static class Bugs
         {
             {{string.Join("\n    ", names.Select(name => $"public static bool {name};"))}}

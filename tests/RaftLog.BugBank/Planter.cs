@@ -28,7 +28,7 @@ public sealed class Planter
     public IEnumerable<string> Names => _planted.Select(planted => planted.Bug.Name);
 
     /// <summary>The sources that hold a bug, with all of theirs in them.</summary>
-    /// <remarks>Each line says where it is from, so that the compiler names the file to mend.</remarks>
+    /// <remarks>Each line records its origin, so that compiler errors name the file to fix.</remarks>
     public IEnumerable<KeyValuePair<string, string>> Sources() =>
         _planted.SelectMany(planted => planted.Sites).GroupBy(site => site.Path).Select(sites => KeyValuePair.Create(sites.Key, Plant(sites.Key, sites)));
 

@@ -241,7 +241,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         await JudgeInUseAsync(what, data, lostMax: Records / 2);
     }
 
-    /// <summary>Whoever goes back to an earlier release loses nothing by it.</summary>
+    /// <summary>Checks that downgrading to an earlier release loses no data.</summary>
     private async Task ClosedAsync(string what, Action<string> damage)
     {
         var data = Copy();

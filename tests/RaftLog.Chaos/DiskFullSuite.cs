@@ -5,9 +5,8 @@ using Confluent.Kafka.Admin;
 namespace RaftLog.Chaos;
 
 /// <summary>
-/// A broker on a disk of 64 MiB that is filled through a producer: produces are refused with an error that clients retry, everything else
-/// works, consumer groups live on the reserve, room made by anybody is noticed, and nothing acknowledged is lost, not even when the broker is
-/// killed while the disk is full.
+/// A producer fills a broker's 64 MiB disk. Produce requests are rejected with a retriable error, other requests succeed, consumer groups use the
+/// reserved space, and freed space is detected. No acknowledged record is lost, even if the broker is killed while the disk is full.
 /// </summary>
 internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -146,7 +145,7 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
             [new TopicPartitionOffset(Spare, 0, Offset.End)], new DeleteRecordsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }));
         await FillThenFreeAsync("DeleteTopics", () => admin.DeleteTopicsAsync(
             [Ballast], new DeleteTopicsOptions { RequestTimeout = WaitMax, OperationTimeout = WaitMax }));
-        await FillThenFreeAsync("somebody who deletes a file", () =>
+        await FillThenFreeAsync("deleting an unrelated file", () =>
         {
             File.Delete(filler);
             return Task.CompletedTask;

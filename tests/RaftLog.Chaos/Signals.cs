@@ -10,7 +10,7 @@ internal static partial class Signals
     internal const int Continue = 18;
     internal const int Stop = 19;
 
-    /// <summary>A process that has just ended is no error.</summary>
+    /// <summary>Sends a signal. A process that has already exited is ignored.</summary>
     internal static void Send(int process, int signal) => _ = SendSignal(process, signal);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]

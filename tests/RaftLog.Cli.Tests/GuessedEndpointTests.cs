@@ -15,7 +15,7 @@ public class GuessedEndpointTests(LiveCluster live)
         await using var other = await LiveCluster.StartAsync(1, isSteady: true);
         var shell = Guessing(live.Administrator(), other);
 
-        // Brokers that are slow to say who they are count as silent, and then the endpoint is believed.
+        // Brokers that are slow to identify themselves count as unreachable, and the guessed endpoint is then trusted.
         var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
         var bundle = await shell.DoAsync("debug bundle --file b.zip");
 

@@ -94,7 +94,7 @@ internal sealed class Application : IAsyncDisposable
     internal async Task<HealthReportEntry> CheckHealthAsync() =>
         (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancel)).Entries["raftlog"];
 
-    /// <summary>Ends it in order, as when somebody presses Ctrl-C.</summary>
+    /// <summary>Shuts the application down gracefully, as Ctrl-C does.</summary>
     public async ValueTask DisposeAsync()
     {
         await _host.StopAsync(CancellationToken.None);

@@ -8,7 +8,7 @@ if (FuzzOptions.TryParse(args) is not { } options)
     return 2;
 }
 
-// Shares of the executions in thousandths: what strangers can send comes first.
+// Shares of the executions, in thousandths. Input that unauthenticated clients can send has priority.
 (FuzzTarget Target, int Share)[] targets =
 [
     (RequestTarget.Real, 740),

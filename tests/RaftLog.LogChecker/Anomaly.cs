@@ -15,7 +15,7 @@ public enum Anomaly
     /// <summary>Acknowledged, and the log ends before its offset.</summary>
     Unseen,
 
-    /// <summary>Read by somebody, and not there in the last reading: it was visible before it was committed, or was taken back.</summary>
+    /// <summary>A consumed record is missing from the final read: it was visible before it was committed, or was rolled back.</summary>
     Vanished,
 
     /// <summary>A value whose producer was told that it was not written.</summary>
@@ -33,7 +33,7 @@ public enum Anomaly
     /// <summary>A consumer was carried over an offset that holds a record.</summary>
     SkippedRead,
 
-    /// <summary>The end was told lower than somebody had seen it before the question was asked.</summary>
+    /// <summary>A returned end offset is lower than one that a client had observed before the request.</summary>
     HighWatermarkRegression,
 
     /// <summary>The end was told lower than a record that had been acknowledged before the question was asked.</summary>

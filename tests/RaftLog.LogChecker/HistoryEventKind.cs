@@ -1,6 +1,6 @@
 namespace RaftLog.LogChecker;
 
-/// <summary>What somebody did or was told. Which fields of a <see cref="HistoryEvent"/> count is said at each.</summary>
+/// <summary>The kind of client operation or result. Each value documents the <see cref="HistoryEvent"/> fields that it uses.</summary>
 public enum HistoryEventKind : byte
 {
     /// <summary>Producer (actor) is about to send a value to a partition.</summary>
@@ -21,7 +21,7 @@ public enum HistoryEventKind : byte
     /// <summary>Consumer got a value at an offset, with the leader epoch stamped on it, or -1 when the client does not tell.</summary>
     Read,
 
-    /// <summary>Anybody (actor) is about to ask for a partition's end.</summary>
+    /// <summary>A client (actor) is about to request a partition's end offset.</summary>
     EndAsked,
 
     /// <summary>The same actor was told the end (exclusive), as the high watermark was.</summary>

@@ -103,7 +103,7 @@ public sealed class LogChecker
         LedgerOf(e.Partition).Acknowledge(e.Offset, e.Value);
     }
 
-    /// <summary>A retry that the broker knows to have been written, though not where any more: it has to turn up.</summary>
+    /// <summary>Records a retry that the broker acknowledged as a duplicate with an unknown offset. The record must appear in the log.</summary>
     private void AcknowledgeSomewhere(in HistoryEvent e)
     {
         _report.AcknowledgedWithoutOffset++;
@@ -111,7 +111,7 @@ public sealed class LogChecker
         if (!isKnown)
         {
             write = new Write(e.Partition);
-            _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} was acknowledged and not sent by anybody");
+            _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} was acknowledged but never produced");
         }
 
         write.Fate = Fate.AcknowledgedSomewhere;
@@ -189,7 +189,7 @@ public sealed class LogChecker
         if (!isKnown)
         {
             write = new Write(e.Partition);
-            _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} at offset {e.Offset} was not sent by anybody");
+            _report.Add(Anomaly.OutOfNowhere, e.Partition, $"{e.Value} at offset {e.Offset} was never produced");
         }
 
         if (write.Partition != e.Partition)

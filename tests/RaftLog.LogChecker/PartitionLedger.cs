@@ -9,7 +9,7 @@ internal sealed class PartitionLedger(int partition, CheckReport report)
 
     private readonly SortedDictionary<long, Slot[]> _pages = [];
 
-    /// <summary>The highest end (exclusive) that anybody was told or could infer from a record it read.</summary>
+    /// <summary>The highest end offset (exclusive) that any client received or could infer from a consumed record.</summary>
     public long SeenEnd { get; private set; }
 
     /// <summary>One past the highest offset acknowledged.</summary>

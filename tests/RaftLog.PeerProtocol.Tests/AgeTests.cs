@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Tests.Support;
 
 namespace RaftLog.PeerProtocol.Tests;
 
-/// <summary>Data directories that went back in time are found out before anything is believed that they say.</summary>
+/// <summary>A rolled-back data directory is detected before any message from its broker is trusted.</summary>
 public class AgeTests
 {
     private static readonly RaftGroupId Group = new(new Guid("11111111-2222-3333-4444-555555555555"), 7);

@@ -128,7 +128,7 @@ public class PayloadPoolTests
         Assert.Equal((0, 0), (pool.AllocatedBytes, pool.RetainedBytes));
     }
 
-    /// <summary>Whatever is rented and returned in whichever order, nobody's bytes are anybody else's, and none are lost.</summary>
+    /// <summary>For any order of rents and returns, buffers never overlap or leak.</summary>
     [Fact]
     public void Buffers_never_overlap_and_all_memory_comes_back()
     {

@@ -202,7 +202,7 @@ public class DormancyTests
             follower.Validate();
         }
 
-        // Once nothing changes any more: either both agree on every group, or the follower is awake and looks after its leaders.
+        // In the steady state, either both agree on every group, or the follower is active and monitors its leaders.
         for (var beat = 0; beat < 3; beat++) follower.Heard(Leader, First, leader.DigestTowards(Other));
         foreach (var wake in follower.TakeWakes()) leader.Forget(wake.Group);
         Assert.True(follower.SleepingCount == 0 || follower.SleepingCount == leader.SleepingCount);

@@ -3,7 +3,7 @@ using RaftLog.Raft.Tests.Harness;
 
 namespace RaftLog.Raft.Tests;
 
-/// <summary>Raft §6 and the traps around it: joint consensus, learners, strangers, removed replicas, incarnations.</summary>
+/// <summary>Raft §6 and the traps around it: joint consensus, learners, non-members, removed replicas, incarnations.</summary>
 public class MembershipTests
 {
     [Fact]

@@ -250,7 +250,7 @@ public class TrapTests
         cluster.Heal();
         cluster.Tick(6);
 
-        // The entry at index 2 carries the successor's term: whoever waits for (1, 2) learns that it is gone.
+        // The entry at index 2 carries the successor's term: a caller waiting for (1, 2) learns that it is gone.
         Assert.Equal("1@1 2@2 3@2", cluster[1].LogText());
         Assert.Equal(["kept"], cluster[1].AppliedTexts());
         Assert.Equal([new LogIndex(2)], cluster[1].Truncations);

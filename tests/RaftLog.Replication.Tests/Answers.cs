@@ -9,7 +9,7 @@ internal sealed class Answers : IProduceObserver
 
     internal int Count => _outcomes.Count;
 
-    /// <summary>Set when nobody waits any more.</summary>
+    /// <summary>True once the producer has stopped waiting.</summary>
     internal bool IsGivenUp { get; set; }
 
     internal ProduceOutcome this[int slot] => _outcomes[slot];

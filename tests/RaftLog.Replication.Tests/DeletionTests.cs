@@ -10,7 +10,7 @@ using RaftLog.PeerProtocol;
 
 namespace RaftLog.Replication.Tests;
 
-/// <summary>Deleting a topic of many partitions: nobody waits for the disk, and a crash in the middle leaves nothing behind for good.</summary>
+/// <summary>Deleting a topic with many partitions does not block on disk I/O, and a crash during deletion leaks no files permanently.</summary>
 public sealed class DeletionTests
 {
     private const int Partitions = 100;

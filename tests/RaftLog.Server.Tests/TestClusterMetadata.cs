@@ -63,7 +63,7 @@ internal sealed class TestClusterMetadata : IClusterMetadata
     /// <summary>When set, the other controller does what it is asked, and is asked again because its answer got lost.</summary>
     internal bool LosesFirstAnswers { get; set; }
 
-    /// <summary>When set, this broker believes that it is the controller and finds out that it is not.</summary>
+    /// <summary>When set, this broker acts as the controller and then discovers that it was deposed.</summary>
     internal bool IsDeposed { get; set; }
 
     /// <summary>When set, no decision is taken and every request fails with it.</summary>

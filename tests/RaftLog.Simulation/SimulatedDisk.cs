@@ -148,7 +148,7 @@ public sealed class SimulatedDisk : IDisk
         }
     }
 
-    /// <summary>The 512-byte sector of number <paramref name="sector"/> cannot be read any more, until it is written again.</summary>
+    /// <summary>Makes the 512-byte sector number <paramref name="sector"/> unreadable until it is written again.</summary>
     public void LoseSector(string path, long sector)
     {
         lock (_gate)

@@ -62,5 +62,5 @@ internal sealed record Arguments
         ulong.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : throw new UsageException($"'{text}' is not a whole number");
 }
 
-/// <summary>The command line cannot be followed; the message is for whoever wrote it.</summary>
+/// <summary>An invalid command line. The message is shown to the user.</summary>
 internal sealed class UsageException(string message) : Exception(message);

@@ -74,7 +74,7 @@ internal sealed class Clients(
         return found;
     }
 
-    /// <summary>Half of the time the leader, otherwise anybody who believes to lead: clients know no better.</summary>
+    /// <summary>Picks the leader half of the time, otherwise any node that considers itself the leader, as a client with stale metadata would.</summary>
     internal Node? SomeLeader(int group)
     {
         if (world.Random.Chance(0.5)) return Leader(group);
@@ -252,7 +252,7 @@ internal sealed class Clients(
         if (_reads.Count > 50) _reads.RemoveRange(0, 25);
     }
 
-    /// <summary>Under a lease a leader reads by itself: it must see whatever anybody was told before.</summary>
+    /// <summary>A leader with a lease reads locally. The read must include everything previously returned to any client.</summary>
     private void ReadByLease(Node node, int group)
     {
         var partition = node.Partitions[group];

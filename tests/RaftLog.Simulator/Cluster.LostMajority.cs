@@ -1,7 +1,7 @@
 namespace RaftLog.Simulator;
 
 /// <content>
-/// The last thing that happens: all machines but one are lost at once, and somebody has every group go on from what that one has (ADR 0013). Then the
+/// The last thing that happens: all machines but one are lost at once, and an unclean election recovers every group from the survivor (ADR 0013). Then the
 /// others come back with the disks they had.
 /// </content>
 public sealed partial class Cluster
@@ -46,7 +46,7 @@ public sealed partial class Cluster
         throw new ViolationException("LostMachinesReturn", problem);
     }
 
-    /// <summary>Has the leader take in whoever is missing, as the metadata would; empty when nobody is.</summary>
+    /// <summary>Makes the leader add the missing replicas, as the controller would. Returns an empty string if none is missing.</summary>
     private string Missing(int group)
     {
         if (_clients.Leader(group) is not { } leader) return $"{_groups[group]} has no leader";

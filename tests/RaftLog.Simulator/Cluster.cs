@@ -11,7 +11,7 @@ public sealed partial class Cluster
 {
     private const int ElectionTimeoutMs = 600;
 
-    /// <summary>A cluster that can do nothing any more but tick has nothing more to show.</summary>
+    /// <summary>Limits the fault phase, because a cluster that can only tick reaches no new states.</summary>
     private const int BreakMaxMs = 300_000;
     private readonly World _world;
     private readonly Swarm _swarm;
@@ -262,8 +262,8 @@ public sealed partial class Cluster
     }
 
     /// <summary>
-    /// A replica that committed more than the leader still holds, which only a learner can have, is out for good: it takes a new disk. One that
-    /// was down knows after its start only that what its log begins after was committed.
+    /// A replica that committed more than the leader still holds (only a learner can) is excluded permanently and needs a new disk. After a restart,
+    /// a replica knows only that the entries before its log start were committed.
     /// </summary>
     private void GiveUpIfAhead(Node node, int group, LogIndex kept)
     {

@@ -211,7 +211,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         (seen.IsInDoubt, seen.IsRefilling) = (isInDoubt, core.IsRefilling);
     }
 
-    /// <summary>Somebody has a group go on from one replica: what that one lacks is given up (ADR 0013).</summary>
+    /// <summary>Records an unclean election: entries that the surviving replica lacks are abandoned (ADR 0013).</summary>
     internal void GoesOnFrom(RaftReplica survivor, int at)
     {
         if (Committed[survivor.Id].GoesOnFrom(survivor) > 0) world.Statistics.Sometimes("acknowledged entries given up");
@@ -259,7 +259,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         LossReported?.Invoke(at, group.Store.EndOffset, Committed[group.Id].LastIndex);
     }
 
-    /// <summary>A leader that has not heard from its quorum for long is none any more (trap 16).</summary>
+    /// <summary>Checks that a leader steps down after losing contact with its quorum for too long (trap 16).</summary>
     private void CheckQuorum(Node node, RaftNode core, int at, in Seen seen)
     {
         var since = world.Now - QuorumWindow;

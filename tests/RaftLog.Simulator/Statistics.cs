@@ -52,7 +52,7 @@ public sealed class Statistics
     /// <param name="used">By all processors together, compilation and collection included: what a core does in a second, however busy it is.</param>
     internal void Print(TextWriter output, TimeSpan elapsed, TimeSpan used)
     {
-        output.WriteLine($"{Events} events in {elapsed.TotalSeconds:F1} s, {used.TotalSeconds:F1} s of processor time: {Events / used.TotalSeconds:F0} events per second and core");
+        output.WriteLine($"{Events} events in {elapsed.TotalSeconds:F1} s, {used.TotalSeconds:F1} s of CPU time: {Events / used.TotalSeconds:F0} events per second and core");
         var faults = Enum.GetValues<FaultKind>().Select(kind => $"{kind} {_faults[(int)kind]}");
         output.WriteLine($"{Faults} faults: {string.Join(", ", faults)}; {MessagesStruck} messages struck");
         output.WriteLine($"sometimes: {string.Join(", ", Points.All.Select(point => $"{point} {Reached(point)}"))}");

@@ -12,7 +12,7 @@ public class BugBankTests
     {
         var problems = new Planter(Repository.Root, ProductSources.Read(Repository.Root), Bank.Bugs).Problems;
 
-        Assert.True(problems.Count == 0, $"A rule has changed that a planted bug breaks; docs/internals/testing/bug-bank.md says how to mend it.\n{string.Join('\n', problems)}");
+        Assert.True(problems.Count == 0, $"Code that a planted bug patches has changed; docs/internals/testing/bug-bank.md explains how to update the bug.\n{string.Join('\n', problems)}");
     }
 
     [Fact]

@@ -25,7 +25,7 @@ if ! start_kafka authorizer.class.name=org.apache.kafka.metadata.authorizer.Stan
   exit
 fi
 
-# Kafka's own port stands for the admin endpoint that it has not: at the usual one, a broker of somebody else may run.
+# Kafka has no admin endpoint, so use its client port: an unrelated broker may be listening on the default admin port.
 raftlog() { XDG_CONFIG_HOME=$work "$executable" -b "$kafka_address" --admin-url "http://$kafka_address" --timeout 60s "$@"; }
 
 # gives FILTER VALUE WORD... : raftlog succeeds, and jq makes that of its JSON.

@@ -93,7 +93,7 @@ if command -v kcat >/dev/null; then
     for kind in "${refused[@]}"; do
       check "kcat: is refused with a $kind password ($mechanism)" kcat_is_refused "$mechanism" $user "$kind-secret"
     done
-    check "kcat: is told the same about a stranger ($mechanism)" kcat_is_refused "$mechanism" stranger $password
+    check "kcat: gets the same error for an unknown user ($mechanism)" kcat_is_refused "$mechanism" stranger $password
   done
   check "kcat: gets nothing without a login" kcat_without_a_login_is_refused
 else
@@ -141,7 +141,7 @@ removes_a_user() {
   users --alter --entity-name alice --delete-config SCRAM-SHA-256,SCRAM-SHA-512 && kcat_is_refused SCRAM-SHA-512 alice alice-secret
 }
 
-if has_kafka && command -v kcat >/dev/null; then check "kafka-configs: removes a user, who is a stranger from then on" removes_a_user; fi
+if has_kafka && command -v kcat >/dev/null; then check "kafka-configs: removes a user, who can then no longer authenticate" removes_a_user; fi
 
 shows_no_secret() { ! grep -E '(first|alice|former|wrong)-secret' "$work/err" "$work/out"; }
 check "no password is in the broker's log" shows_no_secret

@@ -9,7 +9,7 @@ repository=$(cd "$(dirname "$0")/../.." && pwd)
 browsing=$repository/tests/console
 chromium=${RAFTLOG_CHROMIUM:-$(command -v chromium || command -v chromium-browser || command -v google-chrome || echo chromium)}
 needs node npm "$chromium"
-# No profile or variable of whoever runs this leads the command line elsewhere.
+# Keep the user's profiles and environment variables from redirecting the CLI.
 unset "${!RAFTLOG_@}"
 export XDG_CONFIG_HOME=$work/settings RAFTLOG_CHROMIUM=$chromium
 

@@ -19,7 +19,7 @@ check "the packages are made" bash "$repository/clients/packing/pack.sh" --broke
 cd "$packages" || exit 1
 check "SHA256SUMS has the sums of all four" test "$(sha256sum --check SHA256SUMS | grep -c ': OK$')" -eq 4
 cd "$work" || exit 1
-# No profile or variable of whoever runs this leads the command line elsewhere.
+# Keep the user's profiles and environment variables from redirecting the CLI.
 export XDG_CONFIG_HOME=$work/settings
 chromium=${RAFTLOG_CHROMIUM:-}
 unset "${!RAFTLOG_@}"

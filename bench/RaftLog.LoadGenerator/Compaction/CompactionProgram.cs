@@ -6,13 +6,16 @@ using RaftLog.Records;
 
 namespace RaftLog.LoadGenerator.Compaction;
 
-/// <summary>Our cleaner beside Kafka's: one broker each, the same records, and the time and processor time from a change of the policy to a compacted log.</summary>
+/// <summary>
+/// Compares RaftLog's log cleaner with Kafka's on one broker each, with the same records: wall time and CPU time from the policy change to a
+/// compacted log.
+/// </summary>
 internal static class CompactionProgram
 {
     /// <summary>A warm-up run has this fraction of the records and keys.</summary>
     private const int WarmUpParts = 5;
 
-    /// <returns>The exit code: 1 when ours is slower, or takes more processor time.</returns>
+    /// <returns>The exit code: 1 if RaftLog is slower or uses more CPU time.</returns>
     internal static async Task<int> RunAsync(string executable, string kafka, int records, int keys, int rounds, string codecName)
     {
         if (!Enum.TryParse<CompressionCodec>(codecName, ignoreCase: true, out var codec) || Math.Min(records, keys) < WarmUpParts || rounds < 1)

@@ -9,7 +9,7 @@ internal sealed class LateReceiver : IPeerReceiver
 {
     private IPeerReceiver? _receiver;
 
-    private IPeerReceiver Receiver => _receiver ?? throw new InvalidOperationException("Something arrived before there was somebody to take it.");
+    private IPeerReceiver Receiver => _receiver ?? throw new InvalidOperationException("A message arrived before the receiver was set.");
 
     public bool Deliver(RaftGroupId group, in RaftMessage message, LogEntry[] entries) => Receiver.Deliver(group, message, entries);
 

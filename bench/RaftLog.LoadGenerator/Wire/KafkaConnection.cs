@@ -119,7 +119,7 @@ internal sealed class KafkaConnection : IDisposable
         _socket.Dispose();
     }
 
-    /// <summary>Whoever made the certificate a moment ago has no need to check it.</summary>
+    /// <summary>Skips certificate validation, because the load generator has just created the certificate.</summary>
     private static SslStream Secure(Socket socket, string host)
     {
         var secured = new SslStream(new NetworkStream(socket));

@@ -67,7 +67,7 @@ internal sealed class Topic : IDisposable
         }
     }
 
-    /// <summary>Learns anew who leads, unless somebody else just did.</summary>
+    /// <summary>Refreshes the partition leaders, unless another caller has just done so.</summary>
     internal async Task RefreshAsync()
     {
         await _looking.WaitAsync();

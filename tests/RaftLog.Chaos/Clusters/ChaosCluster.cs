@@ -87,7 +87,7 @@ internal sealed class ChaosCluster : IDisposable
 
     internal Task StartAsync(int broker) => StartAsync([broker]);
 
-    /// <summary>Starts brokers at the same time and waits until all are ready. When one does not get there, its files stay for whoever asks why.</summary>
+    /// <summary>Starts brokers concurrently and waits until all are ready. If a broker fails to start, its files are kept for diagnosis.</summary>
     internal async Task StartAsync(IEnumerable<int> brokers)
     {
         var started = new List<BrokerProcess>();

@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace RaftLog.Chaos.Clusters;
 
-/// <summary>A client program of somebody else: fed lines, or not, and asked for the lines it prints. One that still runs is killed when it is disposed of.</summary>
+/// <summary>A third-party client process, with optional input lines and captured output. Disposal kills the process if it is still running.</summary>
 internal sealed class ClientProcess : IDisposable
 {
     private readonly Process _process;
@@ -41,7 +41,7 @@ internal sealed class ClientProcess : IDisposable
     }
 
     /// <summary>Writes the numbers from 0 on to its input, a line each at a pace, until it is enough; then closes it.</summary>
-    /// <returns>How many; fewer than were wanted when it does not read any more.</returns>
+    /// <returns>The number of lines written; fewer than requested if the process stops reading.</returns>
     internal int Feed(double perSecond, Func<bool> isEnough)
     {
         var number = 0;

@@ -7,8 +7,8 @@ using RaftLog.LogChecker;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Idempotent producers, consumers and somebody who asks for ends, on all partitions of one topic, who live through everything that happens to
-/// the cluster and put all they do and learn into a history.
+/// Idempotent producers, consumers and an end offset observer on all partitions of one topic. They keep running through every fault and record their
+/// operations and results in a history.
 /// </summary>
 internal sealed class ClusterLoad : IElectionLoad
 {

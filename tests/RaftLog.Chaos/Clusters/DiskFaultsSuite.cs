@@ -142,7 +142,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         JudgeService(load, "a full disk");
         verdict.Check("a full disk: the broker lives", cluster.Running.Contains(Victim), $"process {cluster.ProcessOf(Victim).Id}");
         var leads = view.Leaders(Topic)?.Count(l => l.Value == Victim + 1) ?? -1;
-        verdict.Check("a full disk: the broker leads nothing any more", leads == 0, $"{leads} partitions");
+        verdict.Check("a full disk: the broker no longer leads any partition", leads == 0, $"{leads} partitions");
         File.Delete(filler);
         JudgeReturn(view, "a full disk");
 

@@ -96,7 +96,7 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
         CountChanges("coming back", needsOne: false);
     }
 
-    /// <summary>Waits until somebody else leads what changes hands, and counts the partitions that did.</summary>
+    /// <summary>Waits until the affected partitions have new leaders, and counts the leader changes.</summary>
     private void CountChanges(string what, bool needsOne = true)
     {
         var moved = new List<int>();

@@ -33,7 +33,7 @@ internal static class FreePorts
                 }
                 catch (SocketException)
                 {
-                    listener.Dispose(); // somebody else's
+                    listener.Dispose(); // in use by another process
                 }
             }
 

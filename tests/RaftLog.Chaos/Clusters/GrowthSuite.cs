@@ -7,8 +7,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// A fourth, empty broker joins a cluster of three under load, takes over every replica and the vote of the first one by reassignment, with the
-/// progress to be seen, and the first one leaves for good. Clients notice nothing, and nothing is lost.
+/// A fourth, empty broker joins a cluster of three under load and takes over the first broker's replicas and vote by reassignment, with visible
+/// progress. The first broker then leaves permanently. Clients are unaffected, and no data is lost.
 /// </summary>
 internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
 {
@@ -55,7 +55,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
             string.Create(CultureInfo.InvariantCulture, $"{error}, {clock.Elapsed.TotalSeconds:F1} s, partitions on the move: {string.Join(", ", seen)}"));
         Judge("the progress was to be seen", seen.Count > 1 && seen[0] > 0, $"{seen.Count} stages");
         Judge("all replicas are in sync, the newcomer's among them", view.WaitUntilWhole(Topic, 3, StepMax), view.Describe(Topic));
-        Judge("the leaver leads nothing any more", Passing.Until(() => view.Leaders(Topic)?.Values.All(l => l is > 0 and not Leaver + 1) == true, StepMax), view.Describe(Topic));
+        Judge("the departing broker no longer leads any partition", Passing.Until(() => view.Leaders(Topic)?.Values.All(l => l is > 0 and not Leaver + 1) == true, StepMax), view.Describe(Topic));
     }
 
     /// <summary>The cluster's own group is three of four again, without the leaver.</summary>

@@ -3,8 +3,8 @@ using RaftLog.Chaos.Operations;
 namespace RaftLog.Chaos.Clusters;
 
 /// <summary>
-/// Two of a partition's three brokers are lost for good, while the metadata live on elsewhere. Kafka's own tool has the third go on alone
-/// (docs/operating/lost-majority.md). The partition gets its replicas back on empty brokers, and a lost disk that returns does no harm.
+/// Two of a partition's three brokers are lost permanently, while the metadata quorum survives. Kafka's tool forces an unclean election of the third
+/// (docs/operating/lost-majority.md). The partition is re-replicated to empty brokers, and a lost disk that returns does no harm.
 /// </summary>
 internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict verdict)
 {

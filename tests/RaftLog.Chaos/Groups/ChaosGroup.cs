@@ -64,7 +64,7 @@ internal sealed class ChaosGroup(string name, int partitions, Func<GroupHistory,
         return held.Count == partitions;
     }
 
-    /// <summary>Who holds what, for somebody who wonders why it does not converge.</summary>
+    /// <summary>Describes each member's assignment, to diagnose a group that does not converge.</summary>
     internal string Describe(long since) => string.Join("; ", _members.Values.Select(m =>
         $"{m.Name} holds {string.Join(',', m.Held.Select(p => m.CommittedSince(p, since) ? Text(p) : Text(p) + " (no commit)"))}"));
 

@@ -9,7 +9,7 @@ internal enum GroupAnomaly
     /// <summary>A member was about to commit a position while a record before it had been delivered to nobody: it was made to start too late.</summary>
     SkippedByCommit,
 
-    /// <summary>Somebody was told a committed position below one that had been acknowledged or told before the question.</summary>
+    /// <summary>An offset fetch returned a committed offset below one that was acknowledged or returned before the request.</summary>
     CommittedWentBack,
 
     /// <summary>A committed position that nobody ever sent.</summary>

@@ -17,8 +17,8 @@ internal sealed record GroupReport(long Delivered, long DeliveredAgain, int Comm
 }
 
 /// <summary>
-/// Judges what members and observers of one group did and learned against what a group promises. It knows nothing of coordinators: only
-/// what somebody outside can know.
+/// Checks the history of a group's members and observers against the consumer group guarantees. Uses only client-visible events, not coordinator
+/// state.
 /// </summary>
 internal static class GroupChecker
 {

@@ -1,6 +1,6 @@
 namespace RaftLog.Chaos.Groups;
 
-/// <summary>What somebody did or learned.</summary>
+/// <summary>The kind of operation or result in a group's history.</summary>
 internal enum GroupEventKind
 {
     /// <summary>The member was given the partition.</summary>

@@ -69,7 +69,7 @@ internal sealed class GroupMember : IDisposable
     /// <summary>How often its client gave up and began anew.</summary>
     internal int Restarts => Volatile.Read(ref _restarts);
 
-    /// <summary>The partitions it believes to hold.</summary>
+    /// <summary>The partitions that this member considers assigned to it.</summary>
     internal IReadOnlyList<int> Held
     {
         get

@@ -6,8 +6,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Groups;
 
 /// <summary>
-/// Many groups that only keep offsets, one for each of a topic's partitions, and somebody who commits and asks for them as fast as coordinators
-/// let him: he asks again at once for whatever was refused.
+/// Many offset-only groups, one for each partition of a topic, and a client that commits and fetches their offsets as fast as the coordinators allow.
+/// Rejected requests are retried immediately.
 /// </summary>
 internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partitions, int groups)
 {
@@ -82,7 +82,7 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         }
         catch (IOException)
         {
-            return 0; // it is dead: somebody else coordinates soon
+            return 0; // the broker is down: another one becomes the coordinator soon
         }
     }
 

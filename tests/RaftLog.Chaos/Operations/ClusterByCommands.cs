@@ -5,7 +5,7 @@ using RaftLog.Chaos.Clusters;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>A cluster that somebody runs by the commands of a page, in one shell. Its brokers end with it.</summary>
+/// <summary>A cluster operated with the commands of a documentation page, in one shell. Disposal stops its brokers.</summary>
 internal sealed class ClusterByCommands : IDisposable
 {
     /// <summary>How many brokers a page may start; their numbers begin at 1.</summary>

@@ -5,7 +5,7 @@ namespace RaftLog.Chaos.Operations;
 /// <summary>Those for whom a cluster is run: idempotent producers, readers, and a consumer group that commits.</summary>
 /// <param name="bootstrap">All brokers.</param>
 /// <param name="topic">A topic that exists.</param>
-/// <param name="patience">How long they may have to wait for a broker's successor.</param>
+/// <param name="patience">The maximum time that the clients wait for a failover.</param>
 /// <param name="login">What librdkafka is told to get in; null where nobody is asked.</param>
 internal sealed class Customers(string bootstrap, string topic, TimeSpan patience, IReadOnlyDictionary<string, string>? login = null) : IDisposable
 {

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace RaftLog.Chaos.Operations;
 
-/// <summary>One bash that somebody types into: what a command defines is there for the next. The first command that fails ends it.</summary>
+/// <summary>A bash session that keeps its state between commands and exits at the first failing command.</summary>
 internal sealed class Shell : IDisposable
 {
     private readonly Process _bash;

@@ -54,7 +54,7 @@ internal sealed class PeerMesh : IDisposable
         foreach (var link in _links) link.Heal();
     }
 
-    /// <summary>Resets every connection between two brokers, whoever opened it.</summary>
+    /// <summary>Resets every connection between two brokers, in both directions.</summary>
     internal void Reset(int one, int other)
     {
         List<(int From, int To, Socket Near, Socket Far)> open;

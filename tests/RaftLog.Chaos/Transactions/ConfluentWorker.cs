@@ -47,7 +47,10 @@ internal sealed class ConfluentWorker : IDisposable
             .Build();
     }
 
-    /// <summary>After a lost connection, a call of librdkafka may overrun its timeout for good. Such clients are left behind, and their successors fence them.</summary>
+    /// <summary>
+    /// After a lost connection, a librdkafka call may hang indefinitely despite its timeout. Such clients are abandoned, and their successors fence
+    /// them.
+    /// </summary>
     private bool IsStuck => Environment.TickCount64 > Volatile.Read(ref _stuckAtMs);
 
     /// <summary>A client that is back soon after its brokers are.</summary>

@@ -4,7 +4,7 @@ using RaftLog.Testing.Tests;
 
 namespace RaftLog.Cli.Tests.Explaining;
 
-/// <summary>Each test plants a fault in a cluster of its own. Where the answer has a command for the next step, that has to mend it.</summary>
+/// <summary>Each test injects a fault into its own cluster. If the explanation suggests a command, that command must fix the fault.</summary>
 [Slow(SlowBecause.RealTime)]
 public class PartitionFaultTests
 {

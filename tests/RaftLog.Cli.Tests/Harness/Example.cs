@@ -16,7 +16,7 @@ internal sealed partial record Example(string[] Words, string? Input)
         return new Example([.. words[(start + 1)..].TakeWhile(static word => word is not ("|" or ">" or ">>"))], start == 0 ? null : string.Join(' ', words[1..(start - 1)]) + "\n");
     }
 
-    /// <summary>Without an echo, somebody sits at the terminal and agrees to all. The results go to a pipe.</summary>
+    /// <summary>Without an echo for input, simulates a user at a terminal who confirms every prompt. Output goes to a pipe.</summary>
     internal RunningCommand Start(Shell shell, params string[] more)
     {
         (shell.IsTerminal, shell.IsPiped) = (Input is null, true);

@@ -68,7 +68,7 @@ public sealed class LiveCluster : IAsyncLifetime
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>The shell of somebody who may do everything.</summary>
+    /// <summary>A shell for a user authorized for all operations.</summary>
     internal Shell Administrator()
     {
         var shell = ShellAt(LoginServers, AdminUrl);
@@ -76,7 +76,7 @@ public sealed class LiveCluster : IAsyncLifetime
         return shell;
     }
 
-    /// <summary>The shell of somebody who may do nothing.</summary>
+    /// <summary>A shell for a user authorized for no operations.</summary>
     internal Shell Stranger() => ShellAt(Cluster.BootstrapServers, AdminUrl);
 
     /// <summary>A shell whose cluster does not run.</summary>

@@ -11,13 +11,13 @@ internal sealed class Shell(string folder)
 
     internal Dictionary<string, string> Variables { get; } = new() { ["XDG_CONFIG_HOME"] = folder };
 
-    /// <summary>True when somebody sits at all three streams; the input is what they type.</summary>
+    /// <summary>True if all three standard streams are a terminal; the input then simulates typing.</summary>
     internal bool IsTerminal { get; set; }
 
     /// <summary>True when stdout leads to a pipe all the same.</summary>
     internal bool IsPiped { get; set; }
 
-    /// <summary>A test that has the admin endpoint guessed sets another: a broker of somebody else may run at this one.</summary>
+    /// <summary>Tests that let the CLI guess the admin endpoint override this port, because an unrelated broker may be listening on it.</summary>
     internal int UsualAdminPort { get; set; } = 9644;
 
     /// <param name="line">The words behind <c>raftlog</c>; double quotes keep some together.</param>

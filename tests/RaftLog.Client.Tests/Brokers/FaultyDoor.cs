@@ -10,8 +10,8 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// Stands before a broker, which tells clients this address as its own. Forwards requests and answers, and has the next requests of an API meet the faults
-/// that a test asks for.
+/// A proxy in front of a broker, which advertises the proxy's address. Forwards requests and responses, and injects the faults
+/// that a test has planned for the next requests of an API.
 /// </summary>
 internal sealed class FaultyDoor : IAsyncDisposable
 {
@@ -52,7 +52,7 @@ internal sealed class FaultyDoor : IAsyncDisposable
     /// <summary>Drops what is planned and has not happened.</summary>
     internal void Forget(ApiKey api) => _faults.TryRemove(api, out _);
 
-    /// <summary>Lets answers go that were planned to be held, also those that are yet to come.</summary>
+    /// <summary>Releases held responses, including those that have not arrived yet.</summary>
     internal void LetGo() => Interlocked.Exchange(ref _letGo, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
     /// <summary>Drops all planned faults, and the connections on which a finished test's requests could still arrive.</summary>
@@ -108,7 +108,7 @@ internal sealed class FaultyDoor : IAsyncDisposable
         _open[client] = true;
         try
         {
-            await broker.ConnectAsync(Broker!); // set before anybody knows the address
+            await broker.ConnectAsync(Broker!); // set before any client knows the address
             var answers = Channel.CreateUnbounded<Planned>();
             var ends = new[] { ForwardRequestsAsync(client, broker, answers.Writer), ForwardAnswersAsync(broker, client, answers.Reader) };
             await await Task.WhenAny(ends);
@@ -210,11 +210,11 @@ internal sealed class FaultyDoor : IAsyncDisposable
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>An answer to come.</summary>
-    /// <param name="Fault">What happens to it.</param>
-    /// <param name="Release">What it waits for if it is held.</param>
-    /// <param name="Own">The door's own answer; null for the broker's.</param>
-    /// <param name="Api">What it answers.</param>
-    /// <param name="Version">In which version.</param>
+    /// <summary>A pending response.</summary>
+    /// <param name="Fault">The fault to inject.</param>
+    /// <param name="Release">Completes when a held response is released.</param>
+    /// <param name="Own">The proxy's own response; null to forward the broker's.</param>
+    /// <param name="Api">The request's API.</param>
+    /// <param name="Version">The request's version.</param>
     private sealed record Planned(Fault Fault, Task Release, byte[]? Own, ApiKey Api, short Version);
 }

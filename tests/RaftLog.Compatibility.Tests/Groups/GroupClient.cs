@@ -125,7 +125,7 @@ internal sealed class GroupClient : IDisposable
         }
         catch (KafkaException e) when (e.Error.IsFatal)
         {
-            // Fenced: it is no member any more.
+            // Fenced: the consumer is no longer a member.
         }
 
         _consumer.Dispose();
@@ -175,7 +175,7 @@ internal sealed class GroupClient : IDisposable
         }
         catch (KafkaException e) when (!e.Error.IsFatal && (e.Error.IsLocalError || IsOfItsTime(e.Error.Code)))
         {
-            // Somebody else reads the record again: at least once is what is promised.
+            // Another member reads the record again, which at-least-once delivery allows.
         }
     }
 

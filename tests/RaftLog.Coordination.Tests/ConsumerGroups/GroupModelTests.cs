@@ -82,7 +82,7 @@ public sealed class GroupModelTests
             _bench.Advance(ms);
         }
 
-        /// <summary>Somebody the group knows most of the time, and sometimes somebody it knew.</summary>
+        /// <summary>Picks a member id: usually a current member, sometimes a former one.</summary>
         private string Pick(int which) => which < 8 && _model.Members.Count > 0
             ? _model.Members[which % _model.Members.Count].Id
             : _everSeen[which * 7 % _everSeen.Count];

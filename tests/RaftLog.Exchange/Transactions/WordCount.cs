@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace RaftLog.Exchange.Transactions;
 
 /// <summary>
-/// A <see cref="WordCounter"/> dies by kill -9 with counts in an open transaction, and another starts in an empty folder. Whoever reads the
-/// committed counts sees each word go up by one, from 1 to its true count.
+/// A <see cref="WordCounter"/> is killed with SIGKILL during an open transaction, and another starts in an empty directory. A read_committed consumer
+/// sees each word's count rise in steps of one, from 1 to its true count.
 /// </summary>
 internal static class WordCount
 {

@@ -22,7 +22,7 @@ internal sealed class FuzzBuffer
 
     public void Truncate(int length) => Length = Math.Min(length, Length);
 
-    /// <summary>Opens a gap of <paramref name="count"/> bytes; whatever does not fit any more falls off the end.</summary>
+    /// <summary>Opens a gap of <paramref name="count"/> bytes; bytes beyond the capacity are dropped.</summary>
     /// <returns>The gap, with old bytes in it; shorter than asked for at the end of the buffer.</returns>
     public Span<byte> Insert(int at, int count)
     {

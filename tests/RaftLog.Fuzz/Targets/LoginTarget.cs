@@ -11,7 +11,7 @@ using RaftLog.Server.Tests.Security;
 
 namespace RaftLog.Fuzz.Targets;
 
-/// <summary>What strangers say to log in: the tokens of whole exchanges, some of them changed on the way.</summary>
+/// <summary>Fuzzes SASL authentication with complete exchanges in which some tokens are mutated.</summary>
 internal sealed class LoginTarget : FuzzTarget
 {
     private const string Password = "alice's, own = secret";

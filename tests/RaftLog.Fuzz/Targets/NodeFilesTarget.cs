@@ -158,7 +158,7 @@ internal sealed class NodeFilesTarget : FuzzTarget
             OracleException.Require(
                 cases.Exists(written => written.Groups.All(group => loaded.TryGet(group, out var entry) && entry == written.Checkpoint[group]))
                 || !cases.Exists(written => written.Groups.Any(group => loaded.TryGet(group, out _))),
-                "a checkpoint is believed as a whole or not at all");
+                "a checkpoint is accepted as a whole or not at all");
         }
     }
 }

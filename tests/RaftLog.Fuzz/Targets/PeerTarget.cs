@@ -11,8 +11,8 @@ using RaftLog.PeerProtocol.Wire;
 namespace RaftLog.Fuzz.Targets;
 
 /// <summary>
-/// What brokers say to each other: frames whose checksums are right and whose bodies are not, and handshake messages, which anybody may
-/// send. A frame is refused or taken, without an exception, within a bound of memory, and without losing a pooled buffer.
+/// Fuzzes the peer protocol with malformed frames that have valid checksums, and with unauthenticated handshake messages. Each frame must be accepted
+/// or rejected without an exception, within a memory limit, and without leaking a pooled buffer.
 /// </summary>
 internal sealed class PeerTarget : FuzzTarget
 {

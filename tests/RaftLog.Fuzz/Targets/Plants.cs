@@ -13,8 +13,8 @@ internal static class Plants
     public static IReadOnlyList<FuzzTarget> Create() =>
     [
         new RequestTarget("plant-count", "memory taken for an array's count before it is compared with what is left", UncheckedCount),
-        new RequestTarget("plant-length", "a string's length believed", UncheckedLength),
-        new RequestTarget("plant-loop", "a tagged section's count believed, and the end of the input not noticed", UncheckedLoop),
+        new RequestTarget("plant-length", "an unchecked string length", UncheckedLength),
+        new RequestTarget("plant-loop", "an unchecked tagged field count, with no check for the end of the input", UncheckedLoop),
         new RequestTarget("plant-status", "a body that is cut short taken for a complete one", SwallowedFailure),
         new SegmentTarget("plant-recovery", "segments read back without looking at any checksum", NaiveRecovery.ReadAll),
     ];

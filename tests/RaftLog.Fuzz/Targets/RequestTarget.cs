@@ -11,7 +11,7 @@ namespace RaftLog.Fuzz.Targets;
 internal delegate DecodeStatus RequestBodyReader(
     ReadOnlyMemory<byte> frame, RequestHeader header, int bodyOffset, out IWireMessage? body, out string? problem);
 
-/// <summary>Request frames: what anybody who can connect may send, before authentication.</summary>
+/// <summary>Fuzzes request frames, which any client can send before authentication.</summary>
 internal sealed class RequestTarget(string name, string summary, RequestBodyReader readBody) : FuzzTarget
 {
     private const int CompleteDecodesMin = 100;

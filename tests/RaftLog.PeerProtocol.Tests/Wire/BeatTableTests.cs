@@ -3,7 +3,7 @@ using RaftLog.PeerProtocol.Wire;
 
 namespace RaftLog.PeerProtocol.Tests.Wire;
 
-/// <summary>A later beat takes the place of an earlier one only where nothing that somebody waits for is lost.</summary>
+/// <summary>A later heartbeat replaces an earlier one only if no awaited information is lost.</summary>
 public class BeatTableTests
 {
     private static RaftMessage Acknowledgement => new()

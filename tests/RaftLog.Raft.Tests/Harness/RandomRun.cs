@@ -118,7 +118,7 @@ internal sealed class RandomRun
         }
     }
 
-    /// <summary>All clocks tick together here, so a lease must never be older than what anybody committed.</summary>
+    /// <summary>All clocks tick together here, so a lease read must never miss an entry that any replica has committed.</summary>
     private void Lease(TestReplica replica)
     {
         if (!replica.IsUp || !replica.Node.TryLeaseRead(out var index)) return;

@@ -27,7 +27,7 @@ public sealed class LostEndTests
         foreach (var node in cluster.Nodes.Skip(isOneGone ? 1 : 0)) node.Start();
         if (isOneGone)
         {
-            // The third may have more. Somebody has to say that it does not come back, and is told what may be missing.
+            // The third replica may have more entries. The operator must confirm that it is lost, and is warned of the possible data loss.
             cluster.Run(10_000);
             Assert.Null(cluster.Leader());
             var logs = cluster.Nodes.Skip(1).Select(n => n.Host!.UncleanRecovery.Describe(TestCluster.Group(), n.Partition().Name, Term.Zero).Single()).ToList();

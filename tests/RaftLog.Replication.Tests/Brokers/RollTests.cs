@@ -8,7 +8,7 @@ public sealed class RollTests
 {
     private const long DayMs = 24 * 3600 * 1000;
 
-    /// <summary>Whoever leads next decides by its own segments what is old enough to go.</summary>
+    /// <summary>The next leader applies time-based retention to its own segments.</summary>
     [Fact]
     public void A_replica_that_gets_imported_records_all_at_once_keeps_them_apart_by_their_age()
     {

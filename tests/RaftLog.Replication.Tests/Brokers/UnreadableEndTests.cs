@@ -112,7 +112,7 @@ public sealed class UnreadableEndTests
     internal static string LogOf(TestNode node) =>
         $"{node.Disk.ListDirectories("").Single(static name => name.StartsWith("orders", StringComparison.Ordinal))}/00000000000000000001.log";
 
-    /// <summary>The sector with the last byte of the last entry cannot be read any more.</summary>
+    /// <summary>Makes the sector that holds the last byte of the last entry unreadable.</summary>
     internal static void LoseEnd(TestNode node)
     {
         var path = LogOf(node);

@@ -9,7 +9,7 @@ using static RaftLog.Server.Tests.Cluster.TlsHandshake;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Which certificates a broker believes, and what it does to find out.</summary>
+/// <summary>Tests the broker's certificate validation.</summary>
 public sealed class CertificateTrustTests : IDisposable
 {
     private readonly TlsFolder _folder = new();
@@ -76,7 +76,7 @@ public sealed class CertificateTrustTests : IDisposable
         }
     }
 
-    /// <summary>A broker's certificate and key may get lost; whoever finds them can pose as that broker, and not make others.</summary>
+    /// <summary>A leaked certificate and key allow impersonating that broker, but not issuing other certificates.</summary>
     [Fact]
     public async Task A_broker_s_certificate_issues_no_others()
     {

@@ -64,7 +64,7 @@ internal sealed class TestAuthority : IDisposable
         return PemEncoding.WriteString("X509 CRL", list.Build(_certificate, 1, DateTimeOffset.UtcNow.AddDays(1), HashAlgorithmName.SHA256));
     }
 
-    /// <summary>What somebody makes who has a certificate and its key, whether or not it may issue others.</summary>
+    /// <summary>Issues a certificate signed by the given certificate and key, even if the issuer is not a CA.</summary>
     internal static (string Certificate, string Key) IssueWith((string Certificate, string Key) issuer, string name)
     {
         using var certificate = X509Certificate2.CreateFromPem(issuer.Certificate, issuer.Key);

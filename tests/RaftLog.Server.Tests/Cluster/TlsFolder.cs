@@ -9,7 +9,7 @@ internal sealed class TlsFolder : IDisposable
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 
-    /// <summary>The files of a broker that has a certificate of <paramref name="issuer"/> and believes <paramref name="believed"/>.</summary>
+    /// <summary>Writes the TLS files of a broker that has a certificate from <paramref name="issuer"/> and trusts <paramref name="believed"/>.</summary>
     internal PeerTlsOptions Write(string name, TestAuthority issuer, TestAuthority? believed = null) => Write(name, issuer.Issue(name), (believed ?? issuer).Pem);
 
     /// <summary>The files of a broker with this certificate.</summary>

@@ -8,22 +8,22 @@ using RaftLog.Server.Security.Tls;
 
 namespace RaftLog.Server.Tests.Cluster;
 
-/// <summary>Handshakes over loopback, with brokers and with others who show what they like and believe everybody.</summary>
+/// <summary>TLS handshakes over loopback, with brokers and with test peers that present arbitrary certificates and skip validation.</summary>
 internal static class TlsHandshake
 {
     internal static SslClientAuthenticationOptions Dialling(this PeerTls broker) => broker.ClientOptions(new PeerAddress("localhost", 1));
 
-    /// <summary>Somebody who connects with this certificate.</summary>
+    /// <summary>Options for a TLS client that presents this certificate.</summary>
     internal static SslClientAuthenticationOptions StrangerDialling((string Certificate, string Key) shown, params string[] chain) => new()
     {
         TargetHost = "localhost",
         ClientCertificateContext = Context(shown, chain),
-#pragma warning disable CA5359 // A stranger that believes everybody is what these tests need; the product has none.
+#pragma warning disable CA5359 // These tests need a peer that skips certificate validation; the product has none.
         RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
     };
 
-    /// <summary>Somebody who accepts with this certificate.</summary>
+    /// <summary>Options for a TLS server that presents this certificate.</summary>
     internal static SslServerAuthenticationOptions StrangerAccepting((string Certificate, string Key) shown, params string[] chain) =>
         new() { ServerCertificateContext = Context(shown, chain) };
 

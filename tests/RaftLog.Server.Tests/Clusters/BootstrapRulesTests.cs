@@ -31,7 +31,7 @@ public sealed class BootstrapRulesTests
     {
         var formed = Formation("c-1", isComplete: true, uuids: [71, 72, 3]);
 
-        // 1 and 2 were wiped: they join as strangers and form nothing.
+        // 1 and 2 were wiped: they join as non-members and do not form a cluster.
         var keep = Assert.IsType<BootstrapStep.Persist>(Rules(1).Decide(own: null, Seen(Empty(2), new(new(3), Uuid(3), formed))));
         Assert.Equal(formed, keep.Formation);
         Assert.False(keep.Formation.IsVoter(new NodeId(1), Uuid(1)));
@@ -157,7 +157,7 @@ public sealed class BootstrapRulesTests
         private int _nextId;
 
         /// <param name="seed">Who acts.</param>
-        /// <param name="action">9 wipes it, if that leaves somebody who keeps a complete formation; everything else is a look.</param>
+        /// <param name="action">9 wipes the seed, provided that another seed keeps a complete formation; any other value polls the seeds.</param>
         /// <param name="reach">Which others it reaches, as bits.</param>
         internal void Act(int seed, int action, int reach)
         {

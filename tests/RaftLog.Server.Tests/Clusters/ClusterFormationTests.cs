@@ -111,7 +111,7 @@ public sealed class ClusterFormationTests
         cluster.Wipe(2);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
-        // With the third away they wait for it; with it there they are strangers in its cluster, which has no majority.
+        // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has no majority.
         var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
         await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
         starts.Add(cluster.StartAsync(3, giveUp));

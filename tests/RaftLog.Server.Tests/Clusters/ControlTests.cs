@@ -220,7 +220,7 @@ public sealed class ControlTests
         Beat(seconds: 20, ahead: 40, behind: -40);
         Assert.Equal(2, Said());
 
-        // Nobody is heard by a broker that is not the controller any more.
+        // A broker that is no longer the controller receives no heartbeats.
         _time.Advance(Timeout * 2);
         Assert.Equal(TimeSpan.Zero, clocks.Skew);
 

@@ -165,7 +165,7 @@ public sealed class UncleanElectionTests
         return await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
     }
 
-    /// <summary>Produces to whoever leads, as a new idempotent producer: a batch that is sent again is written once. Returns the first offset.</summary>
+    /// <summary>Produces to the current leader as a new idempotent producer, so a retried batch is written once. Returns the first offset.</summary>
     private static async Task<long> ProduceAsync(TestCluster cluster, int records)
     {
         var producer = new RecordBatchOptions { ProducerId = Interlocked.Increment(ref _lastProducerId), ProducerEpoch = 0, BaseSequence = 0 };

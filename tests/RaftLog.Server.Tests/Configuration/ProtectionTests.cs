@@ -19,7 +19,7 @@ public sealed class ProtectionTests
         Assert.EndsWith("set it to a file with a shared secret, or set cluster.listener.tls", line, StringComparison.Ordinal);
     }
 
-    /// <summary>Until then, whoever reaches the port gets in without a certificate.</summary>
+    /// <summary>Until TLS is required, any client that reaches the port can connect without a certificate.</summary>
     [Fact]
     public void Logins_come_after_tls_between_brokers_is_required()
     {

@@ -2,7 +2,7 @@ using RaftLog.Server.CoordinatorRuntime;
 
 namespace RaftLog.Server.Tests.Coordinators;
 
-/// <summary>Whoever sends clients to a coordinator first waits until it serves, or is not to.</summary>
+/// <summary>Before directing clients to a coordinator, the broker waits until the coordinator is serving or is no longer meant to serve.</summary>
 public sealed class ShardServiceTests : IDisposable
 {
     private readonly ShardBench _bench = new();

@@ -12,7 +12,7 @@ public sealed class QuotaBucketsTests
         for (var i = 0; i < 2 * QuotaBuckets.CountMax; i++) Take(buckets, i, at: 0);
         Assert.Equal(QuotaBuckets.CountMax + 1, buckets.Count);
 
-        // Whoever finds no place shares one bucket with the others.
+        // Clients that do not fit in the table share one overflow bucket.
         Assert.Same(Find(buckets, -1, at: 0), Find(buckets, -2, at: 0));
         Assert.NotSame(Find(buckets, 1, at: 0), Find(buckets, 2, at: 0));
 

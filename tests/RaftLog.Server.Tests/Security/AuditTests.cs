@@ -11,7 +11,7 @@ using RaftLog.Server.Tests.Clusters;
 
 namespace RaftLog.Server.Tests.Security;
 
-/// <summary>Who did what, as the log tells it.</summary>
+/// <summary>Tests the audit log.</summary>
 public sealed class AuditTests
 {
     /// <summary>As long as a salted password.</summary>
@@ -240,7 +240,7 @@ public sealed class AuditTests
         Assert.Equal(AuditTopic.EventsMax + 200, dropped);
     }
 
-    /// <summary>The topic is made for the first event, and is in the metadata before anybody leads it.</summary>
+    /// <summary>The topic is created on the first event, and appears in the metadata before it has a leader.</summary>
     private static Task DeletionsAreInTheTopicAsync(IEnumerable<BrokerServer> brokers, params string[] deleted) => TestCluster.EventuallyAsync(async () =>
     {
         var text = "";

@@ -43,7 +43,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
     /// <summary>Null unless the group is compacted.</summary>
     internal CompactionKeepsTheLatest? Compaction { get; init; }
 
-    /// <summary>False once some committed entry was trimmed before anybody looked.</summary>
+    /// <summary>False once some committed entry was trimmed before the checker saw it.</summary>
     private bool IsComplete { get; set; } = true;
 
     internal void Elected(Node node, RaftReplica group)

@@ -1,7 +1,7 @@
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>What is remembered of a committed entry.</summary>
-/// <param name="Term">The entry's own; none when it was trimmed before anybody looked.</param>
+/// <param name="Term">The entry's term; none if the entry was trimmed before the checker saw it.</param>
 /// <param name="Crc">Of its payload.</param>
 /// <param name="CommittedIn">The term of the replica that was seen to commit it first.</param>
 internal readonly record struct Ghost(Term Term, uint Crc, Term CommittedIn)

@@ -3,8 +3,8 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Simulator.Claims;
 
 /// <summary>
-/// Whatever happens while seeds form a cluster, and however they are wiped later: all nodes that act go by one cluster id and one set of first
-/// voters, and before anybody did, every voter that was not wiped meanwhile had it on its disk.
+/// Despite faults during bootstrap and later wipes, all active nodes use one cluster id and one set of initial voters. Before any node used them,
+/// every voter that has not been wiped since had them on disk.
 /// </summary>
 internal sealed class OneClusterIsFormed(IReadOnlyList<Node> nodes)
 {

@@ -14,7 +14,7 @@ internal sealed class StableOffsetIsBehindOpenTransactions
     {
         if (batch.BaseOffset < _end) return;
 
-        // Markers may be among what was trimmed before anybody looked.
+        // Entries trimmed before the checker saw them may include markers.
         if (batch.BaseOffset > _end) _open.Clear();
         _end = batch.EndOffset;
         var header = new RecordBatchHeader(batch.PayloadSpan);

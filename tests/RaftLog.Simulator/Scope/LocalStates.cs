@@ -35,7 +35,7 @@ internal sealed class LocalStates
     internal int MessageCount => _messages.Count;
 
     /// <summary>
-    /// True when a message can do nothing any more: an answer of a term that its receiver has left, and leaves no trace when it comes.
+    /// True if a message can no longer have an effect: a response from an earlier term, which the receiver ignores.
     /// </summary>
     internal bool IsSpent(int message, int receiverState)
     {

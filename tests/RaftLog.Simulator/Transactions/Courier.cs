@@ -5,10 +5,10 @@ internal sealed class Courier(World world, Network network, IReadOnlyList<Node> 
 {
     private readonly double _troubleRate = 0.01 + (world.Random.Next(15) / 100.0);
 
-    /// <summary>True once nothing is carried any more.</summary>
+    /// <summary>True once message delivery has stopped.</summary>
     internal bool IsClosed { get; set; }
 
-    /// <summary>Mostly the leader, sometimes one that only believes to be, or anybody.</summary>
+    /// <summary>Picks usually the leader, sometimes a stale leader or a random node.</summary>
     internal Node Find(int group) => clients.SomeLeader(group) ?? nodes[world.Random.Next(nodes.Count)];
 
     internal void ToClient(Action deliver)

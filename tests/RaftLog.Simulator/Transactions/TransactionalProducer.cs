@@ -28,7 +28,7 @@ internal sealed class TransactionalProducer(World world, Courier courier, Func<C
 
     internal void Start() => Ask(new InitProducer(_name, _identity, TimeoutMs) { SpareProducerId = 5000 + number }, Rest, StartAnew);
 
-    /// <summary>For good, wherever it is.</summary>
+    /// <summary>Stops the producer permanently, in any state.</summary>
     internal void Die() => _step++;
 
     private void StartAnew()

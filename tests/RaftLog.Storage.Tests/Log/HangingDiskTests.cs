@@ -4,7 +4,7 @@ using RaftLog.Storage.Node;
 
 namespace RaftLog.Storage.Tests.Log;
 
-/// <summary>Memory mode on a disk that hangs: whoever appends serves connections and must not hang with it.</summary>
+/// <summary>Memory mode on a hanging disk: the appending thread also serves connections and must not block.</summary>
 public sealed class HangingDiskTests
 {
     private static readonly LogOptions InMemory = new() { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 1000 };

@@ -224,7 +224,7 @@ public class LogCorruptionTests
     [Fact]
     public void Record_that_looks_like_a_later_entry_of_this_log_proves_nothing()
     {
-        // Whoever knows the topic's id and the format can make one.
+        // Forging one requires only the topic id and the format.
         var disk = new MemoryDisk();
         var log = new LogHarness(disk, new LogOptions());
         var later = log.AppendNoOp(1) with { Index = new LogIndex(1000), BaseOffset = new Offset(1000), Term = new Term(9) };

@@ -150,7 +150,7 @@ public class LogFaultTests
         Assert.Equal(log.Contents(), new LogHarness(disk).Contents());
     }
 
-    /// <summary>A part of an entry, or a segment that was not wanted any more, would contradict what was written in its place.</summary>
+    /// <summary>A partial entry or an obsolete segment would conflict with the data written in its place.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]

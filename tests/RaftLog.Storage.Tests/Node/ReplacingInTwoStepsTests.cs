@@ -23,7 +23,7 @@ public sealed class ReplacingInTwoStepsTests
         {
             using var journal = StateJournal.Open(directory, new ManualFlushScheduler());
             Assert.Equal(votes, journal.ListReplicas().ToDictionary());
-            Assert.Contains("state.journal.1.tmp", killed.ListFiles("")); // until nothing can refuse the start any more
+            Assert.Contains("state.journal.1.tmp", killed.ListFiles("")); // kept until all startup checks have passed
             directory.RecordBoot();
         }
 

@@ -101,8 +101,8 @@ internal sealed class ConsumerLife
     }
 
     /// <summary>
-    /// No two members hold the same partition: one is handed over only after its former owner has confirmed, or is none any more. Nobody holds what
-    /// it was not assigned. Offsets are what members committed last.
+    /// Checks that no two members own the same partition: it is handed over only after its previous owner has confirmed or left the group. Members
+    /// own only partitions assigned to them. Offsets match the latest commits.
     /// </summary>
     private void Check()
     {
@@ -143,7 +143,7 @@ internal sealed class ConsumerLife
     {
         if (client is null) return;
 
-        // A client that knows of an answer it has not seen does not act on an older one: what that gave it may be somebody else's by now.
+        // A client that missed a response does not act on an older one: those partitions may now belong to another member.
         if (adopts) client.Held = client.IsUnsure ? client.Held.Intersect(client.Told) : client.Told;
         var saysAll = client.Epoch == 0 || client.IsUnsure;
         var request = ConsumerBenchExtensions.BeatOf(client.Id, client.Epoch, client.Epoch == 0 ? PartitionSet.Empty : client.Held, client.Instance);

@@ -62,7 +62,7 @@ public sealed class EveryAdminApiTests
 
         var expected = api switch
         {
-            // Whoever may reach the broker may ask for its address; the operations in the answer are none.
+            // Any connected client may request the broker's address; the response lists no authorized operations.
             ApiKey.DescribeCluster => ErrorCode.None,
             ApiKey.CreateTopics or ApiKey.DeleteTopics or ApiKey.DeleteRecords or ApiKey.CreatePartitions or ApiKey.DescribeConfigs
                 or ApiKey.AlterConfigs or ApiKey.IncrementalAlterConfigs or ApiKey.DescribeTopicPartitions => ErrorCode.TopicAuthorizationFailed,

@@ -196,7 +196,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
         public bool Allows(IAuthorizableRequest context, AclOperation operation, AclResource resource, string name, OnDenial onDenial)
         {
-            var isAllowed = Inner!.Allows(context, operation, resource, name, onDenial); // set before anybody asks
+            var isAllowed = Inner!.Allows(context, operation, resource, name, onDenial); // set before the first request
             Asked(operation).TrySetResult();
             return isAllowed;
         }

@@ -12,7 +12,7 @@ internal sealed class NaiveRules(IReadOnlyCollection<StandardAcl> rules, string 
         return meant.Exists(static rule => rule.Permission == AclPermission.Allow) && !meant.Exists(static rule => rule.Permission == AclPermission.Deny);
     }
 
-    /// <summary>Whoever may do something to some name may do it to one of these: those in the rules, and those that begin like them and go on in their own way.</summary>
+    /// <summary>If any name is authorized, one of these is: a name from the ACLs, or such a name with a suffix that no ACL uses.</summary>
     internal bool AllowsSome() => rules.SelectMany(static rule => new[] { rule.Name, rule.Name + "~" }).Append("~").Any(Allows);
 
     private static bool Covers(StandardAcl rule, string name) => rule.Pattern == AclPattern.Literal
