@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Makes what people install (docs/operating/installing.md), and SHA256SUMS of it.
+# Builds the release packages (docs/operating/installing.md) and their SHA256SUMS.
 #   clients/packing/pack.sh [--arm64] [--broker FILE] [--cli FILE] FOLDER [archive] [deb] [image] [tool]
-# Without a kind it makes all four. --broker and --cli name executables that `dotnet publish` has made; the others are published here.
-# --arm64 makes packages for that processor on x64, where the kinds are archive and deb.
+# The default is all four kinds. --broker and --cli reuse executables from `dotnet publish`; otherwise this script publishes them.
+# --arm64 cross-compiles on x64, and supports only archive and deb.
 set -euo pipefail
 packing=$(cd "$(dirname "$0")" && pwd)
 repository=$(cd "$packing/../.." && pwd)
@@ -29,7 +29,7 @@ shift
 kinds=(archive deb image tool) crossing=""
 case $(uname -sm):$wants_arm64 in
   "Linux x86_64:") runtime=linux-x64 architecture=amd64 machine=X86-64 ;;
-  # The image takes its libraries from this machine, and the tool is the same for all processors.
+  # The image uses this machine's libraries, and the tool is architecture-independent.
   "Linux x86_64:yes") runtime=linux-arm64 architecture=arm64 machine=AArch64 kinds=(archive deb) crossing=yes ;;
   "Linux aarch64:"*) runtime=linux-arm64 architecture=arm64 machine=AArch64 ;;
   *) refuse "packages are made on Linux, for x64 or arm64, and this is $(uname -sm)" ;;
@@ -44,7 +44,7 @@ work=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null || true; rm -rf "$work"' EXIT
 mkdir -p "$out"
 
-# publish PROJECT: into $work/published. To link for another processor .NET calls clang, which finds that one's libraries by its gcc.
+# publish PROJECT: publishes to $work/published. Cross-linking uses clang, which finds the target's libraries through the target's gcc.
 publish() {
   local clang across=()
   if [ -n "$crossing" ]; then
@@ -55,7 +55,7 @@ publish() {
   dotnet publish "$repository/$1" -c Release -o "$work/published" -v q "${across[@]}"
 }
 
-# take NAME PROJECT FILE: the native executable NAME is in $work/bin afterwards. Without FILE it is published.
+# take NAME PROJECT FILE: puts the native executable NAME in $work/bin. Publishes PROJECT if FILE is empty.
 take() {
   local file=$3
   [ ! -e "$work/bin/$1" ] || return 0
@@ -75,7 +75,7 @@ executables() {
   install -D -t "$1" "$work"/bin/*
 }
 
-# notices RUNTIME FOLDER: THIRD-PARTY-NOTICES.txt. The restore is that of a publishing, and leaves the checkout's own alone.
+# notices RUNTIME FOLDER: writes THIRD-PARTY-NOTICES.txt. Restores as for a publish, without changing the checkout's restore output.
 notices() {
   local project
   if [ ! -d "$work/restored" ]; then
@@ -87,14 +87,14 @@ notices() {
   python3 "$packing/notices/notices.py" "$1" "$work"/restored/obj/RaftLog.{Broker,Cli}/project.assets.json >"$2/THIRD-PARTY-NOTICES.txt"
 }
 
-# manual FOLDER: messages of both programs refer to its pages.
+# manual FOLDER: copies the docs, which both programs' messages refer to.
 manual() {
   install -D -m 644 -t "$1" "$repository/README.md" "$repository/LICENSE" "$repository/broker.schema.json"
   cp -r --no-preserve=mode "$repository/docs" "$1"
   notices $runtime "$1"
 }
 
-# tarball FOLDER ENTRY: to the standard output. The same files give the same bytes.
+# tarball FOLDER ENTRY: writes a reproducible archive to stdout.
 tarball() { tar -C "$1" --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner -c "$2"; }
 
 make_archive() {
@@ -112,7 +112,7 @@ make_deb() {
   mv "$root/usr/share/doc/raftlog/"{LICENSE,copyright}
   install -d "$root"/{DEBIAN,etc/raftlog,lib/systemd/system} "$root"/usr/share/{bash-completion/completions,zsh/vendor-completions,fish/vendor_completions.d}
   sed '1s|=|=/usr/share/doc/raftlog/|' "$repository/broker.yaml" >"$root/etc/raftlog/broker.yaml"
-  # What comes before [Unit] tells how to install the unit by hand.
+  # Drop the manual installation instructions before [Unit].
   sed -n 's|/usr/local/bin/|/usr/bin/|; /^\[Unit\]/,$p' "$repository/docs/deploy/raftlog-broker.service" >"$root/lib/systemd/system/raftlog-broker.service"
   install -m 644 "$completion.bash" "$root/usr/share/bash-completion/completions/raftlog"
   install -m 644 "$completion.zsh" "$root/usr/share/zsh/vendor-completions/_raftlog"
@@ -128,7 +128,7 @@ make_deb() {
   dpkg-deb --root-owner-group -Zgzip --build "$root" "$out" >/dev/null
 }
 
-# The SDK takes a base from a registry only, so one on loopback serves it for this moment.
+# The SDK pulls base images only from a registry, so run a temporary registry on loopback.
 make_image() {
   local port
   notices $runtime "$work"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The layer below the executables, made of this Debian or Ubuntu machine's own packages: those that the executables were linked against.
+# Builds the base layer from this Debian or Ubuntu machine's packages, which the executables were linked against.
 #   base.sh TAR NOTICES
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -9,12 +9,12 @@ chmod 755 "$root"
 
 # env is the entry point. Health checks and the preStop hook of docs/deploy/kubernetes.yaml need the others.
 programs=(/bin/sh /usr/bin/env /bin/sleep /usr/bin/timeout /usr/bin/curl)
-# .NET loads the first by name, and nothing above needs the second.
+# ldd finds neither: .NET loads libssl dynamically, and the programs above do not link libm.
 libraries=$(/sbin/ldconfig -p | awk '$1 == "libssl.so.3" || $1 == "libm.so.6" { if (!seen[$1]++) print $NF }')
 # shellcheck disable=SC2086
 files=$(ldd "${programs[@]}" $libraries | grep -oE '/[^ :]+' | sort -u)
 
-# Scanners of images look for the versions of packages in status.d.
+# Image scanners read package versions from status.d.
 install -d "$root/var/lib/dpkg/status.d"
 for file in $files; do
   install -D "$file" "$root$file"
@@ -26,7 +26,7 @@ done | sort -u | while read -r package; do
   [ ! -e "$notice" ] || install -D -m 644 "$notice" "$root$notice"
 done
 
-# Only the public authorities, and none that this machine trusts besides.
+# Include only public CAs, not this machine's local CAs.
 install -d "$root"/{etc/ssl/certs,etc/raftlog,usr/local/bin,proc,dev,var/lib/kafka,bitnami}
 awk 1 /usr/share/ca-certificates/mozilla/*.crt >"$root/etc/ssl/certs/ca-certificates.crt"
 install -m 644 -t "$root/etc" /etc/os-release
@@ -40,7 +40,7 @@ install -d -m 1777 "$root/tmp"
 tar=(tar -C "$root" --sort=name --mtime="@${SOURCE_DATE_EPOCH:-0}" --numeric-owner -f "$1")
 "${tar[@]}" --owner=0 --group=0 --create .
 
-# A new volume belongs to the owner of the folder that it is mounted on. Compose files for Kafka mount theirs on the last two.
+# A new volume inherits the owner of its mount point. Kafka Compose files mount volumes on the last two paths.
 own=(./var/lib/raftlog ./var/lib/kafka/data ./bitnami/kafka)
 (cd "$root" && mkdir "${own[@]}")
 "${tar[@]}" --owner=1000 --group=1000 --append "${own[@]}"

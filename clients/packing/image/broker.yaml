@@ -1,6 +1,6 @@
-# What a broker in the image does unless variables say otherwise. A file of your own is mounted over this one.
+# The image's defaults. Override them with environment variables, or mount another file over this one.
 node:
-  dataDir: /var/lib/raftlog/data    # with this folder, a volume at that of Kafka's images is refused
+  dataDir: /var/lib/raftlog/data    # with this value, a volume at a Kafka image's data path is rejected
 cluster:
   listener: { address: 0.0.0.0 }    # open only when there are seeds
 listeners:

@@ -1,4 +1,4 @@
-"""Serves one layer as the image base:latest, on a free port of loopback, which it prints. Ends with the process that started it.
+"""Serves one layer as the image base:latest, on a free loopback port, and prints the port. Exits with its parent process.
 
     registry.py TAR ARCHITECTURE
 """
@@ -25,7 +25,7 @@ def blob(media_type, content):
 
 
 class Registry(BaseHTTPRequestHandler):
-    # The SDK tries TLS first, and would wait for an answer to what is no line of text.
+    # The SDK tries TLS first, and would hang while the server waits for an HTTP request line.
     def handle(self):
         if self.rfile.peek(1).startswith(b"G"):
             super().handle()

@@ -1,9 +1,9 @@
-"""Prints THIRD-PARTY-NOTICES.txt: what the programs contain of other people's work, and on which terms.
+"""Prints THIRD-PARTY-NOTICES.txt: the bundled third-party code and its licences.
 
     notices.py RUNTIME ASSETS...
 
-ASSETS is the project.assets.json of a restored program. RUNTIME is "any" for programs that need .NET, and such as "linux-x64" for native ones,
-which contain it. A library whose terms are not known is an error.
+ASSETS is the project.assets.json of a restored program. RUNTIME is "any" for framework-dependent programs, or a runtime id such as
+"linux-x64" for native programs, which include .NET. A library with an unknown licence is an error.
 """
 import json
 import re
@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 HERE = Path(__file__).resolve().parent
 CONSOLE = HERE / "../../../src/RaftLog.Server.AdminApi/Console/dist/licenses.txt"
 
-# Licence and copyright of packages that have only a link to them: the licenseUrl of the nuspec, a file in the makers' repository.
+# Licence and copyright of packages whose nuspec has only a licenseUrl, which points to the upstream repository.
 # HdrHistogram is in the public domain (CC0), and offered under BSD-2-Clause as well, which is taken here. K4os.Hash.xxHash has a
 # repository and a licence file of its own, apart from those of the two LZ4 packages.
 LINKED = {
@@ -25,7 +25,7 @@ LINKED = {
     "K4os.Hash.xxHash": ("MIT", "Copyright (c) 2017 Milosz Krajewski"),
 }
 
-# Packages that are translated from C, and do not pass on the terms of the original.
+# Packages that are ported from C and omit the original's licence.
 PORTED = {
     "K4os.Compression.LZ4": ("LZ4", "BSD-2-Clause", "Copyright (c) Yann Collet"),
     "K4os.Hash.xxHash": ("xxHash", "BSD-2-Clause", "Copyright (c) Yann Collet"),
@@ -34,7 +34,7 @@ PORTED = {
 
 
 def shipped(assets, runtime):
-    """Name and version of each package that has files for run time. The others serve the build."""
+    """Name and version of each package that has runtime assets."""
     for target in assets["targets"].values():
         for library, parts in target.items():
             files = [file for kind in ("runtime", "runtimeTargets", "native") for file in parts.get(kind, ())]
@@ -52,7 +52,7 @@ def folder_of(assets, name, version):
 
 
 def terms_of(name, folder):
-    """Its licence, as SPDX names it, and its copyright."""
+    """The package's SPDX licence id and copyright."""
     nuspec = ElementTree.parse(folder / f"{name.lower()}.nuspec")
     licence = nuspec.findtext(".//{*}license[@type='expression']")
     if licence is None:
@@ -77,7 +77,7 @@ def main(runtime, *files):
         packages.update({(name, version): folder_of(assets, name, version) for name, version in shipped(assets, runtime)})
 
     licensed = defaultdict(lambda: defaultdict(list))  # by licence and copyright
-    bringing = defaultdict(list)  # by the text of a file of theirs: many have the same
+    bringing = defaultdict(list)  # by the text of the bundled file, which many packages share
     for (name, version), folder in sorted(packages.items()):
         licence, holder = terms_of(name, folder)
         licensed[licence][holder].append(f"{name} {version}")
