@@ -30,7 +30,7 @@ internal sealed class Membership
     /// <summary>The newest configuration known to be committed.</summary>
     public RaftConfiguration LastCommitted => _history[0].Configuration;
 
-    /// <summary>The log index of <c>Settled</c>.</summary>
+    /// <summary>The log index of <c>LastCommitted</c>.</summary>
     public LogIndex LastCommittedIndex => _history[0].Index;
 
     public bool IsVoter(Member member) => Current.IsVoter(member);

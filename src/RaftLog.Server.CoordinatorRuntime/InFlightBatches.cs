@@ -7,7 +7,7 @@ namespace RaftLog.Server.CoordinatorRuntime;
 /// append order, which is also commit order.
 /// </summary>
 /// <remarks>
-/// Each load of the shard starts a new incarnation (<c>Life</c>). Batches of earlier incarnations are counted until they complete, but no request
+/// Each load of the shard starts a new incarnation (<c>Generation</c>). Batches of earlier incarnations are counted until they complete, but no request
 /// waits for them. Not thread-safe; only the shard's drain loop calls it.
 /// </remarks>
 internal sealed class InFlightBatches

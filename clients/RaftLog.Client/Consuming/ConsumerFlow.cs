@@ -32,7 +32,7 @@ internal sealed class ConsumerFlow : IAsyncDisposable
     /// <summary>Seeks in manually assigned partitions before the first read. Also the lock under which those partitions become owned.</summary>
     private readonly Dictionary<TopicPartition, long> _earlySeeks = [];
 
-    /// <summary>Copy-on-write. Replaced only while holding <c>_inside</c>.</summary>
+    /// <summary>Copy-on-write. Replaced only while holding <c>_pollLock</c>.</summary>
     private volatile IReadOnlyDictionary<TopicPartition, OwnedPartition> _owned = new Dictionary<TopicPartition, OwnedPartition>();
     private TargetAssignment? _reconciled;
     private ClusterView? _checkedView;

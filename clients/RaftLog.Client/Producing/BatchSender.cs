@@ -69,7 +69,7 @@ internal sealed partial class BatchSender : IThreadPoolWorkItem, IContinuation, 
     }
 
     /// <summary>
-    /// Like <c>Notice</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
+    /// Like <c>Schedule</c>, for a caller that awaits the response. Runs an idle pump on the calling thread, which is cheaper than a thread handoff.
     /// </summary>
     internal void ScheduleInline(PartitionBatchQueue queue)
     {

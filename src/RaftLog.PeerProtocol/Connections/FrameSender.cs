@@ -304,7 +304,7 @@ internal sealed class FrameSender : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Rejects a message and, unless the connection is closed, arranges an <c>OnRoom</c> callback.</summary>
+    /// <summary>Rejects a message and, unless the connection is closed, arranges an <c>OnCapacityAvailable</c> callback.</summary>
     private bool Reject()
     {
         _wasHalfFull |= !_isClosed;

@@ -8,7 +8,7 @@ internal sealed record HandshakeIdentity(NodeId Node, Guid NodeUuid, Guid Incarn
     internal PeerIdentity ToPeerIdentity() => new(Node, NodeUuid, Incarnation, ClusterId);
 }
 
-/// <summary>The dialler's first message. <c>Age</c> is its data directory's generation, or 0 from earlier releases, which do not send it.</summary>
+/// <summary>The dialler's first message. <c>Generation</c> is its data directory's generation, or 0 from earlier releases, which do not send it.</summary>
 internal sealed record Hello(
     PeerVersionRange Versions, PeerLane Lane, bool HasSecret, HandshakeIdentity Self, NodeId Expected, byte[] Nonce, long Generation = 0);
 

@@ -21,7 +21,7 @@ internal readonly struct CompactionPlanner(CompactionSettings settings, SegmentB
     internal bool WantsRoll(Offset logEndOffset, long segmentMs) =>
         logEndOffset > segments[^1].BaseOffset && HasPassed(Math.Min(segmentMs, settings.MaxLagMs), segments[^1].CreatedTimeMs);
 
-    /// <summary>Returns the next order, with <c>Remembered</c> copied from the last order, or null if none is due.</summary>
+    /// <summary>Returns the next order, with <c>RetainedBatchOffsets</c> copied from the last order, or null if none is due.</summary>
     /// <param name="last">The last order, which the leader has executed.</param>
     /// <param name="progress">The result of that order.</param>
     /// <param name="cleanedByAll">The offset up to which every replica is known to have compacted.</param>

@@ -58,7 +58,7 @@ public sealed class DirectoryGeneration
     }
 
     /// <summary>
-    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears <c>Doubt</c>, so the caller must
+    /// Increments the generation, at startup or periodically. Durable on return, unless the disk is full. Clears <c>RollbackEvidence</c>, so the caller must
     /// first persist the consequences of a suspected rollback.
     /// </summary>
     /// <param name="above">A generation that a peer has recorded, which the new generation must exceed.</param>
@@ -93,7 +93,7 @@ public sealed class DirectoryGeneration
     }
 
     /// <summary>
-    /// Clears <c>IsForgetful</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
+    /// Clears <c>MayHaveLostReplicas</c> once all of this broker's former replicas are in the state journal again. Later replicas count as new.
     /// </summary>
     /// <exception cref="DiskException">An I/O error. The next startup must repeat this call.</exception>
     public void ClearRollback()
