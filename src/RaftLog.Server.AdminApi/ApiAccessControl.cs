@@ -29,7 +29,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         && tls.PrincipalFrom == options.Admin.Tls.PrincipalFrom);
 
     /// <exception cref="ApiException">Access is denied.</exception>
-    internal async Task<Caller> AuthorizeAsync(HttpContext context, ApiServices services)
+    internal async Task<Caller> AuthorizeAsync(HttpContext context, CallerFactory callers)
     {
         if (IsCrossSite(context.Request)) throw Forbidden("Cross-site requests to this API are not allowed.");
         if (!AcceptsPasswords && (!AllowsAnonymous || context.Request.Headers.Authorization.Count > 0))
@@ -42,7 +42,7 @@ internal sealed class ApiAccessControl(BrokerOptions options, AdminAccess access
         }
 
         var (client, credential) = await access.IdentifyAsync(context);
-        var caller = new Caller(client, services.Handlers);
+        var caller = callers.Create(client);
         switch (credential)
         {
             case Credential.Token:

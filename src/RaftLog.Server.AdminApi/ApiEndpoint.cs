@@ -56,7 +56,7 @@ internal sealed class ApiEndpoint(ApiAccessControl accessControl, ILogger logger
     private async Task DispatchAsync(HttpContext context)
     {
         var services = _services ?? throw ApiException.Of(ErrorCode.BrokerNotAvailable, "This broker is starting", "retry after it has joined its cluster.");
-        var caller = await accessControl.AuthorizeAsync(context, services);
+        var caller = await accessControl.AuthorizeAsync(context, services.Callers);
         var (route, pathValues) = MatchRoute(context);
         var request = new ApiRequest(context, route, pathValues, caller, services);
         request.ValidateQuery();

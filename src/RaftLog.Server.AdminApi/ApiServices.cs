@@ -1,19 +1,49 @@
 using RaftLog.Coordination.Metadata;
 using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.Cluster;
-using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>The dependencies of the admin API's handlers.</summary>
-/// <param name="Handlers">The services shared with the Kafka request handlers.</param>
-/// <param name="Calls">Sends Kafka requests to brokers on behalf of the caller.</param>
-/// <param name="Reports">Collects data from all brokers that the Kafka protocol does not expose.</param>
-/// <param name="Corruption">Lists and discards corrupt ranges on a leader.</param>
-/// <param name="HighWatermarks">Looks up partition end offsets.</param>
-/// <param name="Bulk">Bounds large requests.</param>
-internal sealed record ApiServices(HandlerServices Handlers, ClientCalls Calls, BrokerReports Reports, CorruptionCalls Corruption, HighWatermarkFetcher HighWatermarks, BulkLimits Bulk)
+internal sealed record ApiServices
 {
+    public required IClusterMetadata Cluster { get; init; }
+
+    public required IMetadataQuorum Quorum { get; init; }
+
+    public required Leadership Leadership { get; init; }
+
+    public required GroupCoordinator Groups { get; init; }
+
+    public required CallerFactory Callers { get; init; }
+
+    /// <summary>Sends Kafka requests to brokers on behalf of the caller.</summary>
+    public required ClientCalls Calls { get; init; }
+
+    /// <summary>Collects data from all brokers that the Kafka protocol does not expose.</summary>
+    public required BrokerReports Reports { get; init; }
+
+    /// <summary>Lists and discards corrupt ranges on a leader.</summary>
+    public required CorruptionCalls Corruption { get; init; }
+
+    /// <summary>Looks up partition end offsets.</summary>
+    public required HighWatermarkFetcher HighWatermarks { get; init; }
+
+    /// <summary>Bounds large requests.</summary>
+    public required BulkLimits Bulk { get; init; }
+
+    /// <summary>The maximum decompressed size of a batch that the record browser reads.</summary>
+    public required int DecompressedBytesMax { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    /// <summary>The clock for record timestamps and transaction ages.</summary>
+    public required TimeProvider Calendar { get; init; }
+
+    /// <summary>The current Unix time in milliseconds, by <see cref="Calendar"/>.</summary>
+    internal long NowMs => Calendar.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>The current metadata image. Read it once per request.</summary>
-    internal MetadataImage Image => Handlers.Cluster.Image;
+    internal MetadataImage Image => Cluster.Image;
 }

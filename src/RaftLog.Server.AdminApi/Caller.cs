@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Http;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
+using RaftLog.Server.KafkaApi.Audit;
 using RaftLog.Server.KafkaApi.Forwarding;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Requests;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authorization;
@@ -10,7 +10,7 @@ using RaftLog.Server.Security.Authorization;
 namespace RaftLog.Server.AdminApi;
 
 /// <summary>An admin API caller, authorized by the same authorizer as Kafka requests. Scoped to one request; not thread-safe.</summary>
-internal sealed class Caller(ClientIdentity client, HandlerServices services)
+internal sealed class Caller(ClientIdentity client, IAuthorizer authorizer, AuditTrail? audit, TimeProvider time)
 {
     /// <summary>The admin API's <c>client.id</c> in quotas and the audit log.</summary>
     internal const string ClientId = "raftlog-admin-api";
@@ -26,7 +26,7 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
 
     /// <summary>Checks access to a resource that is silently omitted from the response if denied.</summary>
     internal bool IsAuthorized(AclOperation operation, AclResource resource, string name) =>
-        services.Authorizer.Allows(_filterContext ??= ContextFor(ApiKey.Metadata), operation, resource, name, OnDenial.Omit);
+        authorizer.Allows(_filterContext ??= ContextFor(ApiKey.Metadata), operation, resource, name, OnDenial.Omit);
 
     internal bool CanDescribeTopic(string topic) => IsAuthorized(AclOperation.Describe, AclResource.Topic, topic);
 
@@ -34,7 +34,7 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
     /// <exception cref="ApiException">The caller is not authorized.</exception>
     internal void Require(ApiKey api, AclOperation operation, AclResource resource, string name)
     {
-        if (services.Authorizer.Allows(ContextFor(api), operation, resource, name)) return;
+        if (authorizer.Allows(ContextFor(api), operation, resource, name)) return;
         var (code, resourceLabel) = resource switch
         {
             AclResource.Topic => (ErrorCode.TopicAuthorizationFailed, $"topic '{name}'"),
@@ -45,7 +45,7 @@ internal sealed class Caller(ClientIdentity client, HandlerServices services)
     }
 
     /// <summary>Records a change or a failed attempt in the audit log.</summary>
-    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => services.Audit?.Changed(ContextFor(api), resource, change, outcome);
+    internal void Audit(ApiKey api, string resource, string change, ErrorCode outcome) => audit?.Changed(ContextFor(api), resource, change, outcome);
 
-    private RequestContext ContextFor(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, services.Time);
+    private RequestContext ContextFor(ApiKey api) => new(new LocalRequest(), client, new RequestHeader { RequestApiKey = api, ClientId = ClientId }, time);
 }

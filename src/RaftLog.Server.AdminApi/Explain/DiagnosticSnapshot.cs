@@ -64,7 +64,7 @@ internal sealed class DiagnosticSnapshot(MetadataImage image, ObservationRequest
 
         var snapshot = new DiagnosticSnapshot(request.Services.Image, query, observations)
         {
-            Self = request.Services.Handlers.Cluster.SelfId.Value,
+            Self = request.Services.Cluster.SelfId.Value,
             Missing = missing,
             Unsampled = [.. reports.Where(static report => report.Watch is null).Select(static report => report.Broker)],
             CanDescribeTopic = request.Caller.CanDescribeTopic,

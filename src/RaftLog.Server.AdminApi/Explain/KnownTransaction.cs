@@ -29,7 +29,7 @@ internal sealed record KnownTransaction(string Id, long ProducerId, string State
             if (listed.TransactionStates.Count == 0) return [];
             var query = new DescribeTransactionsRequest { TransactionalIds = listed.TransactionStates.ConvertAll(static row => row.TransactionalId) };
             var described = await calls.QueryAsync<DescribeTransactionsResponse>(request, broker, query, version: 0);
-            var nowMs = request.Services.Handlers.NowMs;
+            var nowMs = request.Services.NowMs;
             return described.TransactionStates.FindAll(static row => row.ErrorCode == ErrorCode.None).ConvertAll(row => new KnownTransaction(
                 row.TransactionalId, row.ProducerId, row.TransactionState, TimeSpan.FromMilliseconds(Math.Max(0, nowMs - row.TransactionStartTimeMs)),
                 TimeSpan.FromMilliseconds(row.TransactionTimeoutMs), [.. row.Topics.SelectMany(static topic => topic.Partitions.Select(partition => new TopicPartition(topic.Topic, partition)))]));

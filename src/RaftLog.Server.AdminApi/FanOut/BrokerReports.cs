@@ -1,9 +1,9 @@
 using System.Text.Json;
 using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
+using RaftLog.Primitives;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Network;
-using RaftLog.Server.KafkaApi.Handlers;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -14,14 +14,14 @@ internal sealed class BrokerReports
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly HandlerServices _services;
+    private readonly NodeId _selfId;
     private readonly LocalReporter _reporter;
     private readonly AdminPeerCall _peerCall;
 
-    internal BrokerReports(HandlerServices services, LocalReporter reporter, IPeerCalls peers, PeerCallDispatcher calls)
+    internal BrokerReports(NodeId selfId, LocalReporter reporter, IPeerCalls peers, PeerCallDispatcher calls, TimeProvider time)
     {
-        (_services, _reporter) = (services, reporter);
-        _peerCall = new AdminPeerCall(PeerCallKind.Report, HandleAsync, services.Cluster.SelfId, peers, services.Time);
+        (_selfId, _reporter) = (selfId, reporter);
+        _peerCall = new AdminPeerCall(PeerCallKind.Report, HandleAsync, selfId, peers, time);
         _peerCall.Register(calls);
     }
 
@@ -38,7 +38,7 @@ internal sealed class BrokerReports
     private async Task<object> RequestReportAsync(BrokerImage broker, byte[] query, TimeSpan? watch, CancellationToken cancellationToken)
     {
         // Skip fenced brokers, because a hung broker would delay every request by the full timeout. Diagnostic (watch) requests accept that delay.
-        if (watch is null && broker.IsFenced && broker.Id != _services.Cluster.SelfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
+        if (watch is null && broker.IsFenced && broker.Id != _selfId) return new Gap(broker.Id.Value, $"Broker {broker.Id} is down.");
         try
         {
             var response = await _peerCall.SendAsync(broker.Id, query, ReportTimeout + watch.GetValueOrDefault(), cancellationToken);

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.KafkaApi.Forwarding;
-using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Requests;
 
 namespace RaftLog.Server.AdminApi.FanOut;
@@ -26,14 +26,15 @@ internal sealed class ClientCalls
     /// </summary>
     private static readonly TimeSpan ThrottleMax = TimeSpan.FromSeconds(3);
 
-    private readonly HandlerServices _services;
+    private readonly ClientQuotas _quotas;
+    private readonly TimeProvider _time;
     private readonly ApiTable _apis;
     private readonly AdminPeerCall _peerCall;
 
-    internal ClientCalls(HandlerServices services, ApiTable apis, IPeerCalls peers, PeerCallDispatcher calls)
+    internal ClientCalls(NodeId selfId, ApiTable apis, ClientQuotas quotas, IPeerCalls peers, PeerCallDispatcher calls, TimeProvider time)
     {
-        (_services, _apis) = (services, apis);
-        _peerCall = new AdminPeerCall(PeerCallKind.HandleAsClient, HandleAsync, services.Cluster.SelfId, peers, services.Time);
+        (_apis, _quotas, _time) = (apis, quotas, time);
+        _peerCall = new AdminPeerCall(PeerCallKind.HandleAsClient, HandleAsync, selfId, peers, time);
         _peerCall.Register(calls);
     }
 
@@ -93,8 +94,8 @@ internal sealed class ClientCalls
         var (client, header, request) = ForwardedRequest.Read(call);
         if (!_apis.TryGet(header.RequestApiKey, out var api)) throw new PeerCallException($"{header.RequestApiKey} is not supported by this broker.");
         var slot = new SingleResponseQueue();
-        var context = new RequestContext(slot, client, header, _services.Time);
-        if (_services.Quotas.AreSet) _services.Quotas.RecordReceived(context, call.Length);
+        var context = new RequestContext(slot, client, header, _time);
+        if (_quotas.AreSet) _quotas.RecordReceived(context, call.Length);
         api.Handler.Handle(context, request);
         await slot.Completion;
         ReadOnlyMemory<byte> responseBytes;
@@ -107,7 +108,7 @@ internal sealed class ClientCalls
             context.Release(); // a fetch response holds log buffers
         }
 
-        if (slot.ThrottleTime > TimeSpan.Zero) await Task.Delay(slot.ThrottleTime, _services.Time);
+        if (slot.ThrottleTime > TimeSpan.Zero) await Task.Delay(slot.ThrottleTime, _time);
         return responseBytes;
     }
 

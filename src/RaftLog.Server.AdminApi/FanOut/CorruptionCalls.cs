@@ -5,8 +5,8 @@ using RaftLog.Protocol;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.AdminApi.Sampling;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Network;
-using RaftLog.Server.KafkaApi.Handlers;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -18,13 +18,13 @@ internal sealed class CorruptionCalls
 
     private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly HandlerServices _services;
+    private readonly IPartitionLookup _partitions;
     private readonly AdminPeerCall _peerCall;
 
-    internal CorruptionCalls(HandlerServices services, IPeerCalls peers, PeerCallDispatcher calls)
+    internal CorruptionCalls(NodeId selfId, IPartitionLookup partitions, IPeerCalls peers, PeerCallDispatcher calls, TimeProvider time)
     {
-        _services = services;
-        _peerCall = new AdminPeerCall(PeerCallKind.CorruptRanges, RespondAsync, services.Cluster.SelfId, peers, services.Time);
+        _partitions = partitions;
+        _peerCall = new AdminPeerCall(PeerCallKind.CorruptRanges, RespondAsync, selfId, peers, time);
         _peerCall.Register(calls);
     }
 
@@ -65,7 +65,7 @@ internal sealed class CorruptionCalls
 
     private async Task<CorruptionResponse> HandleAsync(CorruptionRequest request)
     {
-        if (!_services.Partitions.TryGet(request.Partition.Group, out var partition) || !partition.Status.IsLeader) return new(ErrorCode.NotLeaderOrFollower, []);
+        if (!_partitions.TryGet(request.Partition.Group, out var partition) || !partition.Status.IsLeader) return new(ErrorCode.NotLeaderOrFollower, []);
         var ranges = (await partition.DescribeCorruptionAsync()).OrderBy(static range => (range.FirstOffset, range.EndOffset)).ToList();
         if (request.Discard is not { } discard) return new(ErrorCode.None, ranges.ConvertAll(DetailOf));
 

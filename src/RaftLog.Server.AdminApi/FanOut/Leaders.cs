@@ -16,7 +16,7 @@ internal static class Leaders
     /// <summary>Returns the last known leader, or <c>NodeId.None</c> if it is fenced or unknown.</summary>
     internal static NodeId Of(ApiRequest request, RaftGroupId group)
     {
-        var leader = request.Services.Handlers.Leadership.Of(request.Image, group).Leader;
+        var leader = request.Services.Leadership.Of(request.Image, group).Leader;
         return request.Image.TryGetBroker(leader, out var broker) && !broker.IsFenced ? leader : NodeId.None;
     }
 

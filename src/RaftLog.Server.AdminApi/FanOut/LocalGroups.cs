@@ -5,7 +5,6 @@ using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.CoordinatorRuntime;
 using RaftLog.Server.CoordinatorRuntime.Groups;
-using RaftLog.Server.KafkaApi.Handlers;
 
 namespace RaftLog.Server.AdminApi.FanOut;
 
@@ -13,19 +12,19 @@ namespace RaftLog.Server.AdminApi.FanOut;
 /// Builds this broker's contribution to a page of consumer groups. As with ListGroups, Describe on the cluster reveals every group's name and state.
 /// Members require Describe on the group, and offsets also on the topic.
 /// </summary>
-internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher highWatermarks, Caller caller)
+internal sealed class LocalGroups(NodeId selfId, GroupCoordinator coordinator, HighWatermarkFetcher highWatermarks, Caller caller, TimeProvider time)
 {
     /// <summary>
     /// Shorter than the requesting broker's timeout, so a hung leader leaves only the affected lags unknown and does not fail the whole report.
     /// </summary>
     private static readonly TimeSpan HighWatermarkTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly GroupMetricsSource _source = new(services.Groups, highWatermarks);
+    private readonly GroupMetricsSource _source = new(coordinator, highWatermarks);
     private readonly Dictionary<string, bool> _seenTopics = [];
 
     internal async Task<PartialGroupPage> ListAsync(GroupListQuery query)
     {
-        var coordinated = services.Groups.LeaderShards.Count(static shard => shard.State == ShardState.Active);
+        var coordinated = coordinator.LeaderShards.Count(static shard => shard.State == ShardState.Active);
         var isByLag = query.Paging.Key == "lag";
         var takesAllOffsets = isByLag || query.Topic is not null;
         var groups = await _source.GroupsAsync(id => Paging.MatchesSearch(query.Search, id), takesAllOffsets, CancellationToken.None);
@@ -35,7 +34,7 @@ internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher
         if (!isByLag) groups = query.Paging.SelectPageItems(groups, group => query.SortPositionOf(Summarize(group, lag: null)));
         if (!takesAllOffsets) groups = await WithOffsetsAsync(groups);
 
-        using var timeout = new CancellationTokenSource(HighWatermarkTimeout, services.Time);
+        using var timeout = new CancellationTokenSource(HighWatermarkTimeout, time);
         var known = await highWatermarks.FindAsync(groups.SelectMany(OffsetsOf).Select(PartitionOf).ToHashSet(), timeout.Token);
         var page = query.Paging.SelectPageItems(groups.Select(group => (Group: group, Summary: Summarize(group, LagOf(group, known)))), each => query.SortPositionOf(each.Summary));
         return new PartialGroupPage(page.ConvertAll(each => each.Summary with { Topics = TopicsOf(each.Group) }), total, coordinated);
@@ -56,7 +55,7 @@ internal sealed class LocalGroups(HandlerServices services, HighWatermarkFetcher
 
     /// <summary>Builds a summary without topics, which sorting does not need.</summary>
     private GroupSummary Summarize(GroupSample group, long? lag) => new(
-        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, services.Cluster.SelfId.Value, CanDescribe(group) ? group.Members : null, Topics: [], lag);
+        group.GroupId, group.Type == GroupType.Classic ? "classic" : "consumer", group.StateName, selfId.Value, CanDescribe(group) ? group.Members : null, Topics: [], lag);
 
     private long? LagOf(GroupSample group, IReadOnlyDictionary<TopicPartition, long> known) =>
         NullableMath.Sum(OffsetsOf(group).Select(offset => known.TryGetValue(PartitionOf(offset), out var end) ? NullableMath.Lag(offset.Position, end) : null));

@@ -4,7 +4,7 @@ using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Health;
 using RaftLog.Server.Cluster.Node;
-using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.CoordinatorRuntime.Groups;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security;
 using RaftLog.Storage.Node;
@@ -12,23 +12,24 @@ using RaftLog.Storage.Node;
 namespace RaftLog.Server.AdminApi.FanOut;
 
 /// <summary>Builds this broker's report from published partition status and existing metrics. It does not wake quiesced groups.</summary>
-internal sealed class LocalReporter(BrokerNode node, ClusterMember member, HandlerServices services, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
+internal sealed class LocalReporter(
+    BrokerNode node, ClusterMember member, CallerFactory callers, LocalBrokerSampler sampler, GroupCoordinator coordinator, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
 {
     private const int LargestCount = 10;
 
-    private int Self => services.Cluster.SelfId.Value;
+    private int Self => member.Metadata.SelfId.Value;
 
     internal async Task<BrokerReport> ReportAsync(BrokerReportRequest query)
     {
         var client = new ClientIdentity(AdminAccess.Listener, new IPEndPoint(IPAddress.Parse(query.Address), 0)) { Principal = query.Principal };
-        var caller = new Caller(client, services);
-        var watch = query.Watch is { } wanted ? await new LocalBrokerSampler(node, member, services, metrics).SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
+        var caller = callers.Create(client);
+        var watch = query.Watch is { } wanted ? await sampler.SampleAsync(wanted, () => Disk(new ReplicaHealthSnapshot(node, member))) : null;
         return new BrokerReport(
             Self,
             query.Vitals ? BuildStatus() : null,
             query.Topics is { } topics ? Replicas([.. topics]) : null,
-            query.Groups is { } groups ? await new LocalGroups(services, highWatermarks, caller).ListAsync(groups) : null,
-            query.Events is { } events ? new LocalEvents(services.Cluster, metrics.History, caller).List(events) : null,
+            query.Groups is { } groups ? await new LocalGroups(member.Metadata.SelfId, coordinator, highWatermarks, caller, node.Time).ListAsync(groups) : null,
+            query.Events is { } events ? new LocalEvents(member.Metadata, metrics.History, caller).List(events) : null,
             watch);
     }
 
@@ -39,11 +40,11 @@ internal sealed class LocalReporter(BrokerNode node, ClusterMember member, Handl
         var produceWait = metrics.Requests.TotalOf((short)Protocol.ApiKey.Produce, RequestPhase.Wait);
         var (won, lost, leaderChanges) = metrics.Raft.Elections;
         var replicaHealth = new ReplicaHealthSnapshot(node, member);
-        var metadata = services.Quorum.Status;
+        var metadata = member.Metadata.Status;
         return new BrokerStatusReport(
             BuildIdentity.Version,
             new Traffic(
-                Self, metrics.History.StartedAtMs, services.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
+                Self, metrics.History.StartedAtMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds(), (long)bytesIn, (long)bytesOut, (long)recordsIn,
                 Durations.Of(produce), Durations.Of(produceWait), Durations.Of(metrics.Raft.Commits), Durations.Of(metrics.Storage.Syncs)),
             Disk(replicaHealth),
             new ElectionCounts(Self, won, lost, leaderChanges),

@@ -16,7 +16,7 @@ internal static class BrokerResource
             var status = reports.Find(report => report.Broker == id)?.Vitals;
             var availability = status is null ? BrokerAvailability.Silent : BrokerAvailability.Up;
             brokers.Add(new BrokerSummary(
-                id, broker.IsFenced ? BrokerAvailability.Down : availability, broker.Id == request.Services.Handlers.Cluster.Controller, broker.Rack,
+                id, broker.IsFenced ? BrokerAvailability.Down : availability, broker.Id == request.Services.Cluster.Controller, broker.Rack,
                 [.. broker.Endpoints.Select(static each => new AdvertisedListener(each.Listener, each.Host, each.Port, each.SecurityProtocol))],
                 partitions.Count(each => each.Leader == id), partitions.Count(each => each.View.Replicas.Contains(id)),
                 status?.Version, status?.Traffic.StartedAt, status?.Disk.LogBytes, status?.Checks ?? [], status?.Followers ?? []));

@@ -14,7 +14,7 @@ internal static class ConfigsResource
     internal static Task<ConfigList> OfTopicAsync(ApiRequest request)
     {
         var topic = request.Topic(request.Name, ApiKey.DescribeConfigs, AclOperation.DescribeConfigs);
-        return DescribeAsync(request, request.Services.Handlers.Cluster.SelfId, ConfigResourceType.Topic, topic.Name);
+        return DescribeAsync(request, request.Services.Cluster.SelfId, ConfigResourceType.Topic, topic.Name);
     }
 
     internal static Task<ConfigList> OfBrokerAsync(ApiRequest request)

@@ -18,7 +18,7 @@ internal sealed record DescribedGroup(NodeId Coordinator, string Type, string St
     internal static async Task<DescribedGroup> FindAsync(ApiRequest request)
     {
         request.Caller.Require(ApiKey.DescribeGroups, AclOperation.Describe, AclResource.Group, request.Name);
-        if (!request.Services.Handlers.Groups.TryLocate(request.Name, out var partition)) throw NotFound(request);
+        if (!request.Services.Groups.TryLocate(request.Name, out var partition)) throw NotFound(request);
         var coordinator = Leaders.Of(request, partition);
         if (coordinator.IsNone) throw Failed(request, ErrorCode.CoordinatorNotAvailable);
         var group = await DescribeClassicAsync(request, coordinator) ?? await DescribeConsumerAsync(request, coordinator) ?? throw NotFound(request);

@@ -30,8 +30,8 @@ internal static class ExplainResource
 
     internal static async Task<Explanation<PositionTrend>> OfGroupAsync(ApiRequest request)
     {
-        var (duration, time) = (DurationOf(request, GroupSampleDuration), request.Services.Handlers.Time);
-        var coordinatorPartition = request.Services.Handlers.Groups.TryLocate(request.Name, out var group) ? PartitionId.Of(group) : (PartitionId?)null;
+        var (duration, time) = (DurationOf(request, GroupSampleDuration), request.Services.Time);
+        var coordinatorPartition = request.Services.Groups.TryLocate(request.Name, out var group) ? PartitionId.Of(group) : (PartitionId?)null;
         var (before, problem) = await TryDescribeAsync(request, coordinatorPartition);
         var began = time.GetTimestamp();
         var positions = (before?.Positions ?? []).OrderByDescending(static each => each.Lag ?? (each.CommittedOffset is null ? -1 : long.MaxValue)).ToList();

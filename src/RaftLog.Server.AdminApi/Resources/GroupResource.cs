@@ -43,7 +43,7 @@ internal static class GroupResource
         }
 
         var names = group.Offsets.Keys.Union(owners.Keys).OrderBy(static name => name.Topic, StringComparer.Ordinal).ThenBy(static name => name.Partition).ToList();
-        using var timeout = new CancellationTokenSource(EndOffsetsTimeout, request.Services.Handlers.Time);
+        using var timeout = new CancellationTokenSource(EndOffsetsTimeout, request.Services.Time);
         var ends = await request.Services.HighWatermarks.FindAsync(names, timeout.Token);
         var positions = names.ConvertAll(name =>
         {

@@ -15,7 +15,7 @@ internal static class OverviewResource
 {
     internal static async Task<Overview> GetAsync(ApiRequest request)
     {
-        var (image, cluster) = (request.Image, request.Services.Handlers.Cluster);
+        var (image, cluster) = (request.Image, request.Services.Cluster);
         var (reports, missing) = await request.Services.Reports.GatherAsync(request, new BrokerReportRequest(Vitals: true));
         List<BrokerStatusReport> statuses = [.. reports.Select(static report => report.Vitals).OfType<BrokerStatusReport>()];
         var partitions = PartitionSummary.Of(request, image.TopicsByName.Values).ToLookup(static summary => summary.Condition);

@@ -36,9 +36,9 @@ internal sealed record PartitionSummary(TopicImage Topic, PartitionImage Partiti
 
     private static PartitionSummary Of(ApiRequest request, TopicImage topic, PartitionImage partition)
     {
-        var (services, image) = (request.Services.Handlers, request.Image);
-        var view = PartitionView.Of(services.Leadership, image, topic, partition, listener: null, MetadataVersion);
-        var isLed = view.Error == ErrorCode.None && !services.Leadership.IsOffline(image, topic, partition);
+        var (leadership, image) = (request.Services.Leadership, request.Image);
+        var view = PartitionView.Of(leadership, image, topic, partition, listener: null, MetadataVersion);
+        var isLed = view.Error == ErrorCode.None && !leadership.IsOffline(image, topic, partition);
         return new PartitionSummary(topic, partition, isLed ? view.LeaderId : null, view);
     }
 }

@@ -33,7 +33,7 @@ internal static class RaftResource
 
     private static MetadataGroup MetadataOf(ApiRequest request, List<BrokerReport> reports)
     {
-        var status = request.Services.Handlers.Quorum.Status;
+        var status = request.Services.Quorum.Status;
         var voters = status.Configuration.Voters.Concat(status.Configuration.OutgoingVoters).Select(static voter => voter.Node.Value).ToHashSet();
         var end = StatusOf(status.Leader.Value)?.MetadataLastIndex;
         var members = voters.Union(status.Configuration.Learners.Select(static learner => learner.Node.Value)).Order().Select(broker =>

@@ -99,7 +99,7 @@ internal sealed class RecordBrowser
     /// <param name="open">The cursors that have not failed.</param>
     private async Task<(List<StoredRecord> Records, ScanStop Stop)> MergeAsync(List<RecordCursor> all, List<RecordCursor> open)
     {
-        var time = _request.Services.Handlers.Time;
+        var time = _request.Services.Time;
         var started = time.GetTimestamp();
         var fetchBytes = (int)Math.Clamp(_query.ScanBytesMax / (4 * Math.Max(1, all.Count)), 16 << 10, _query.Search is null ? 256 << 10 : 1 << 20);
         List<StoredRecord> records = [];

@@ -87,7 +87,7 @@ internal sealed class RecordCursor(ApiRequest request, RecordQuery query, TopicI
         if (fetched.ErrorCode != ErrorCode.None) throw ApiException.Of(fetched.ErrorCode, failure);
 
         var window = new RecordWindow(query, partition, from, end);
-        window.Scan(fetched, log.Start, request.Services.Handlers.DecompressedBytesMax);
+        window.Scan(fetched, log.Start, request.Services.DecompressedBytesMax);
         ScannedBytes += window.Bytes;
         return window.End > from ? window : throw ApiException.Of(ErrorCode.OffsetNotAvailable, failure, "the leader has just changed, or the fetch was throttled by a quota. Retry the request.");
     }

@@ -20,7 +20,7 @@ internal static class RecordWriter
                 ? throw ApiException.Invalid("A header is null. Each header must be an object with a key.")
                 : new RecordHeader(header.Key, BytesOf(header.Value, $"value of header '{header.Key}'"))),
         ];
-        var timestampMs = request.Services.Handlers.NowMs;
+        var timestampMs = request.Services.NowMs;
         ReadOnlyMemory<byte> batch = new RecordBatchBuilder().Append(timestampMs, key, BytesOf(record.Value, "value"), headers).ToArray();
         var count = topic.Partitions.Length;
         var partition = ApiRequest.PartitionOf(topic, record.Partition ?? (key is null ? Random.Shared.Next(count) : Murmur2.PartitionOf(key, count)));

@@ -52,7 +52,7 @@ internal static class TopicResource
         var createRequest = new CreateTopicsRequest { Topics = [row], TimeoutMs = ClientCalls.ChangeTimeoutMs, ValidateOnly = topic.DryRun };
 
         // The local handler forwards the request to the controller.
-        var (calls, self) = (request.Services.Calls, request.Services.Handlers.Cluster.SelfId);
+        var (calls, self) = (request.Services.Calls, request.Services.Cluster.SelfId);
         var createResponse = topic.DryRun
             ? await calls.QueryAsync<CreateTopicsResponse>(request, self, createRequest, version: 7)
             : await calls.ChangeAsync<CreateTopicsResponse>(
@@ -79,6 +79,6 @@ internal static class TopicResource
         partitions.Count(static each => each.State == PartitionCondition.Leaderless), partitions.Count(static each => each.State == PartitionCondition.UnderReplicated));
 
     private static TopicSummary WithCleanupPolicy(ApiRequest request, TopicSummary summary) => request.Caller.IsAuthorized(AclOperation.DescribeConfigs, AclResource.Topic, summary.Name)
-        ? summary with { CleanupPolicy = request.Services.Handlers.Cluster.Configs.TopicConfig(request.Image, request.Image.TopicsByName[summary.Name], CleanupPolicy).Value }
+        ? summary with { CleanupPolicy = request.Services.Cluster.Configs.TopicConfig(request.Image, request.Image.TopicsByName[summary.Name], CleanupPolicy).Value }
         : summary;
 }

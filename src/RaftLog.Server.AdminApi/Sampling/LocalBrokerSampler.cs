@@ -6,7 +6,6 @@ using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.CoordinatorRuntime.Groups;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.KafkaApi.Quotas;
 using RaftLog.Server.KafkaApi.Taps;
 using RaftLog.Server.Observability;
@@ -17,7 +16,7 @@ namespace RaftLog.Server.AdminApi.Sampling;
 /// Observes this broker: takes two samples some time apart, and taps produces and fetches in between. It keeps no state afterwards and wakes no
 /// quiesced group.
 /// </summary>
-internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, HandlerServices services, BrokerMetrics metrics)
+internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, TrafficTaps taps, ClientQuotas quotas, BrokerMetrics metrics)
 {
     /// <summary>The size limit for each list that grows with the number of partitions or clients.</summary>
     private const int ItemsMax = 50;
@@ -32,15 +31,15 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     internal async Task<BrokerObservation?> SampleAsync(ObservationRequest request, Func<DiskUse> disk)
     {
         var tap = new TrafficTap(request.Partitions.Where(static each => each.IsRead).Select(static each => each.Id.Group).Distinct(), request.Topic);
-        if (!services.Taps.TryOpen(tap)) return null;
+        if (!taps.TryOpen(tap)) return null;
         try
         {
             // A pump that hangs must not keep the tap open.
-            return await SampleAsync(request, tap, disk).WaitAsync(request.Duration + GracePeriod, services.Time);
+            return await SampleAsync(request, tap, disk).WaitAsync(request.Duration + GracePeriod, node.Time);
         }
         finally
         {
-            services.Taps.Close(tap);
+            taps.Close(tap);
         }
     }
 
@@ -48,20 +47,20 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     {
         var before = ReadCounters();
         var uncommitted = ListUncommitted(tap);
-        var window = Task.Delay(request.Duration, services.Time);
-        var samplers = await ReplicaSampler.BeginAsync(services, request);
+        var window = Task.Delay(request.Duration, node.Time);
+        var samplers = await ReplicaSampler.BeginAsync(request, node.Partitions, node.Blocking, node.Calendar);
         await Task.WhenAll(window, ReplicaSampler.FindUnreadAsync(samplers, window));
         var after = ReadCounters();
-        var duration = services.Time.GetElapsedTime(before.Timestamp, after.Timestamp);
+        var duration = node.Time.GetElapsedTime(before.Timestamp, after.Timestamp);
         return new BrokerObservation
         {
             Duration = duration,
-            Clock = services.Time.GetUtcNow(),
+            Clock = node.Time.GetUtcNow(),
             IsClockSteady = node.Host.IsClockTrusted,
             Disk = disk(),
             Syncs = after.Syncs - before.Syncs,
             Busy = duration > TimeSpan.Zero ? Math.Min(1, (after.Processor - before.Processor) / duration / Environment.ProcessorCount) : 0,
-            CatchUpRate = services.Cluster.Configs.BrokerSettings(services.Cluster.Image).LeaderReplicationThrottledRate ?? new ReplicationOptions().CatchUpBytesPerSecond,
+            CatchUpRate = member.Metadata.Configs.BrokerSettings(member.Metadata.Image).LeaderReplicationThrottledRate ?? new ReplicationOptions().CatchUpBytesPerSecond,
             Links = node.Network?.Links ?? [],
             Certificates = [.. metrics.Certificates.Expiries.Select(static end => new CertificateExpiration(end.Section, end.At))],
             Pauses = ThrottleTimesBetween(before, after),
@@ -116,7 +115,7 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     ];
 
     private IEnumerable<ReplicaObservation> ListUnopened(ObservationRequest request) => member.Unopened
-        .Where(each => request.Partitions.Any(requested => requested.Id.Group == each.Group) && !services.Partitions.TryGet(each.Group, out _))
+        .Where(each => request.Partitions.Any(requested => requested.Id.Group == each.Group) && !node.Partitions.TryGet(each.Group, out _))
         .Select(static each => new ReplicaObservation(PartitionId.Of(each.Group), ReplicaStats.OfUnopened(each.Group)) { Detail = each.Reason });
 
     private List<MemberChange> MemberChanges(string group) =>
@@ -129,12 +128,12 @@ internal sealed class LocalBrokerSampler(BrokerNode node, ClusterMember member, 
     ];
 
     private Counters ReadCounters() => new(
-        services.Time.GetTimestamp(),
+        node.Time.GetTimestamp(),
         Environment.CpuUsage.TotalTime,
         Durations.Of(metrics.Storage.Syncs),
         Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Local)),
         Durations.Of(metrics.Requests.TotalOf((short)ApiKey.Produce, RequestPhase.Send)),
-        services.Quotas.ReadThrottleTimes());
+        quotas.ReadThrottleTimes());
 
     private sealed record Counters(
         long Timestamp, TimeSpan Processor, Durations Syncs, Durations Handling, Durations Answering, Dictionary<ThrottleTimeTracker.ThrottledClient, (double Rate, TimeSpan Waited)> Pauses);

@@ -1,7 +1,7 @@
 using RaftLog.Primitives;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.Cluster;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
@@ -17,10 +17,10 @@ internal sealed class NextRecordSearch(Partition partition, Offset from, long no
     private readonly TaskCompletionSource<NextRecord?> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <returns>Null if the next record cannot be determined.</returns>
-    internal static Task<NextRecord?> RunAsync(HandlerServices services, Partition partition, Offset from)
+    internal static Task<NextRecord?> RunAsync(IBlockingThreads blocking, Partition partition, Offset from, long nowMs)
     {
-        var search = new NextRecordSearch(partition, from, services.NowMs);
-        return services.Blocking.TryRun(search) ? search._completion.Task : Task.FromResult<NextRecord?>(null);
+        var search = new NextRecordSearch(partition, from, nowMs);
+        return blocking.TryRun(search) ? search._completion.Task : Task.FromResult<NextRecord?>(null);
     }
 
     /// <inheritdoc/>

@@ -1,28 +1,30 @@
 using RaftLog.Primitives;
 using RaftLog.Replication.Partitions;
-using RaftLog.Server.KafkaApi.Handlers;
+using RaftLog.Server.Cluster;
 using RaftLog.Server.KafkaApi.Taps;
 
 namespace RaftLog.Server.AdminApi.Sampling;
 
 /// <summary>Samples one replica at the start and end of the observation window.</summary>
-internal sealed class ReplicaSampler(HandlerServices services, Partition partition, long? readFrom, ReplicaInspection first)
+internal sealed class ReplicaSampler(IBlockingThreads blocking, TimeProvider calendar, Partition partition, long? readFrom, ReplicaInspection first)
 {
     private readonly ReplicaStats _before = ReplicaStats.Of(partition);
     private volatile NextRecord? _unread;
 
+    private long NowMs => calendar.GetUtcNow().ToUnixTimeMilliseconds();
+
     /// <summary>Takes the first sample of each requested partition that is open on this broker.</summary>
-    internal static Task<ReplicaSampler[]> BeginAsync(HandlerServices services, ObservationRequest request)
+    internal static Task<ReplicaSampler[]> BeginAsync(ObservationRequest request, IPartitionLookup partitions, IBlockingThreads blocking, TimeProvider calendar)
     {
         List<Task<ReplicaSampler>> samplers = [];
         foreach (var requested in request.Partitions)
         {
-            if (services.Partitions.TryGet(requested.Id.Group, out var open)) samplers.Add(BeginAsync(open, requested.ReadFrom));
+            if (partitions.TryGet(requested.Id.Group, out var open)) samplers.Add(BeginAsync(open, requested.ReadFrom));
         }
 
         return Task.WhenAll(samplers);
 
-        async Task<ReplicaSampler> BeginAsync(Partition open, long? from) => new(services, open, from, await open.InspectAsync());
+        async Task<ReplicaSampler> BeginAsync(Partition open, long? from) => new(blocking, calendar, open, from, await open.InspectAsync());
     }
 
     /// <summary>
@@ -61,7 +63,7 @@ internal sealed class ReplicaSampler(HandlerServices services, Partition partiti
 
     private async Task FindUnreadAsync()
     {
-        if (readFrom is { } from && first.Leads) _unread = await NextRecordSearch.RunAsync(services, partition, new Offset(from));
+        if (readFrom is { } from && first.Leads) _unread = await NextRecordSearch.RunAsync(blocking, partition, new Offset(from), NowMs);
     }
 
     private async Task<OpenTransaction?> FindOpenTransactionAsync()
@@ -69,7 +71,7 @@ internal sealed class ReplicaSampler(HandlerServices services, Partition partiti
         var open = from producer in await partition.DescribeProducersAsync()
                    where producer.TransactionFirstOffset is not null
                    select new OpenTransaction(
-                       producer.ProducerId, producer.TransactionFirstOffset.GetValueOrDefault().Value, TimeSpan.FromMilliseconds(Math.Max(0, services.NowMs - producer.LastTimestampMs)));
+                       producer.ProducerId, producer.TransactionFirstOffset.GetValueOrDefault().Value, TimeSpan.FromMilliseconds(Math.Max(0, NowMs - producer.LastTimestampMs)));
         return open.MinBy(static each => each.Offset);
     }
 }

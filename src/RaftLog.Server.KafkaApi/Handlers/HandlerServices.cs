@@ -69,7 +69,4 @@ internal sealed record HandlerServices
 
     /// <summary>The maximum decompressed size of a produced batch (<see cref="Records.BatchValidationRules.DecompressedBytesMax"/>).</summary>
     public int DecompressedBytesMax { get; init; } = DefaultDecompressedBytesMax;
-
-    /// <summary>Milliseconds since 1970 by the broker's clock.</summary>
-    public long NowMs => Calendar.GetUtcNow().ToUnixTimeMilliseconds();
 }

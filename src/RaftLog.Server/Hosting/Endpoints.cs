@@ -9,6 +9,7 @@ using RaftLog.Protocol;
 using RaftLog.Replication.Time;
 using RaftLog.Server.AdminApi;
 using RaftLog.Server.AdminApi.FanOut;
+using RaftLog.Server.AdminApi.Sampling;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Limits;
 using RaftLog.Server.Cluster.Network;
@@ -40,6 +41,7 @@ internal sealed class Endpoints : IAsyncDisposable
     private readonly IReadOnlyList<IDisposable?> _owned;
     private ConnectionServices? _connections;
     private ApiServices? _apiServices;
+    private IAuthorizer? _authorizer;
     private GroupCoordinator? _groups;
     private TransactionService? _transactions;
     private DeadlineWheel? _groupDeadlines;
@@ -110,13 +112,8 @@ internal sealed class Endpoints : IAsyncDisposable
         _connections = connections;
         metrics.Resources.WatchMemory("requests", () => connections.RequestMemory.HeldBytes, connections.Options.RequestMemoryBytesMax);
         metrics.Resources.WatchMemory("responses", () => connections.UnsentBytes, connections.Options.UnsentBytesHardMax);
-        _apiServices = new ApiServices(
-            handlers,
-            new ClientCalls(handlers, connections.Apis, node.PeerCalls, node.Calls),
-            new BrokerReports(handlers, new LocalReporter(node, member, handlers, highWatermarks, metrics), node.PeerCalls, node.Calls),
-            new CorruptionCalls(handlers, node.PeerCalls, node.Calls),
-            highWatermarks,
-            new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests));
+        _authorizer = handlers.Authorizer;
+        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
         member.Applying += image =>
         {
             var settings = member.Metadata.Configs.BrokerSettings(image);
@@ -131,8 +128,8 @@ internal sealed class Endpoints : IAsyncDisposable
         var connections = _connections ?? throw new InvalidOperationException("Serve must be called before Open.");
 
         // Open only after the metadata is loaded, because it may override a configured password.
-        AdminAccess.Open(connections.Authentication!, _apiServices!.Handlers.Authorizer); // both set by Serve
-        Api.Open(_apiServices);
+        AdminAccess.Open(connections.Authentication!, _authorizer!); // all set by Serve
+        Api.Open(_apiServices!);
         _isOpen.TrySetResult(connections);
     }
 
@@ -210,7 +207,7 @@ internal sealed class Endpoints : IAsyncDisposable
             Fetch = node.Limits.Memory.Apply(new FetchOptions()),
             DecompressedBytesMax = Math.Min(HandlerServices.DefaultDecompressedBytesMax, node.Limits.Memory.RequestBytes),
         };
-        metrics.KafkaNames?.ReadFrom(new LayoutSource(services, node.Options.Listeners[0].Name));
+        metrics.KafkaNames?.ReadFrom(new LayoutSource(member.Metadata, services.Leadership, node.Options.Listeners[0].Name));
         var apis = ServedApis.Build(services);
         node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).HandleAsync);
         node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
@@ -224,6 +221,31 @@ internal sealed class Endpoints : IAsyncDisposable
             Audit = audit,
         };
         return (connections, services);
+    }
+
+    private static ApiServices CreateAdminApi(
+        BrokerNode node, ClusterMember member, HandlerServices handlers, ApiTable apis, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
+    {
+        var selfId = member.Metadata.SelfId;
+        var callers = new CallerFactory(handlers.Authorizer, handlers.Audit, node.Time);
+        var sampler = new LocalBrokerSampler(node, member, handlers.Taps, handlers.Quotas, metrics);
+        return new ApiServices
+        {
+            Cluster = member.Metadata,
+            Quorum = member.Metadata,
+            Leadership = handlers.Leadership,
+            Groups = handlers.Groups,
+            Callers = callers,
+            Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
+            Reports = new BrokerReports(
+                selfId, new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, metrics), node.PeerCalls, node.Calls, node.Time),
+            Corruption = new CorruptionCalls(selfId, node.Partitions, node.PeerCalls, node.Calls, node.Time),
+            HighWatermarks = highWatermarks,
+            Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
+            DecompressedBytesMax = handlers.DecompressedBytesMax,
+            Time = node.Time,
+            Calendar = node.Calendar,
+        };
     }
 
     private IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)

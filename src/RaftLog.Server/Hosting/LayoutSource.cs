@@ -1,5 +1,4 @@
 using RaftLog.Server.Cluster;
-using RaftLog.Server.KafkaApi.Handlers;
 using RaftLog.Server.Observability.KafkaNames;
 
 namespace RaftLog.Server.Hosting;
@@ -7,7 +6,7 @@ namespace RaftLog.Server.Hosting;
 /// <summary>
 /// Provides the cluster layout for a metrics scrape, as Metadata would return it on <paramref name="listener"/>. kafka_exporter uses the same source.
 /// </summary>
-internal sealed class LayoutSource(HandlerServices services, string listener) : ILayoutSource
+internal sealed class LayoutSource(IClusterMetadata cluster, Leadership leadership, string listener) : ILayoutSource
 {
     /// <summary>Any version but 0, which omits unreachable replicas.</summary>
     private const short MetadataVersion = 1;
@@ -15,7 +14,7 @@ internal sealed class LayoutSource(HandlerServices services, string listener) : 
     /// <inheritdoc/>
     public IEnumerable<(int Id, string Address)> Brokers()
     {
-        foreach (var broker in services.Cluster.Image.Brokers.Values)
+        foreach (var broker in cluster.Image.Brokers.Values)
         {
             if (!broker.IsFenced && broker.FindEndpoint(listener) is { } endpoint) yield return (broker.Id.Value, endpoint.HostAndPort());
         }
@@ -24,18 +23,18 @@ internal sealed class LayoutSource(HandlerServices services, string listener) : 
     /// <inheritdoc/>
     public IEnumerable<PartitionLayout> Partitions()
     {
-        var image = services.Cluster.Image;
+        var image = cluster.Image;
         foreach (var topic in image.TopicsByName.Values)
         {
             foreach (var partition in topic.Partitions)
             {
-                var view = PartitionView.Of(services.Leadership, image, topic, partition, listener, MetadataVersion);
-                var leader = services.Leadership.IsOffline(image, topic, partition) ? -1 : view.LeaderId;
+                var view = PartitionView.Of(leadership, image, topic, partition, listener, MetadataVersion);
+                var leader = leadership.IsOffline(image, topic, partition) ? -1 : view.LeaderId;
                 yield return new PartitionLayout(topic.Name, partition.Index, leader, view.Replicas[0], view.Replicas.Count, view.InSync.Count);
             }
         }
     }
 
     /// <inheritdoc/>
-    public int PartitionCountOf(string topic) => services.Cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
+    public int PartitionCountOf(string topic) => cluster.Image.TryGetTopic(topic, out var found) ? found.Partitions.Length : 0;
 }
