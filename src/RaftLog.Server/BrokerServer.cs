@@ -122,14 +122,14 @@ public sealed class BrokerServer : IAsyncDisposable
     {
         await _node.Host.RunMaintenanceAsync();
         await _node.Host.EnforceRetentionAsync(); // a maintenance round enforces retention only after its interval
-        await _endpoints.SweepCoordinatorsAsync();
+        await _endpoints.Composition.SweepCoordinatorsAsync();
     }
 
     /// <summary>The Kafka APIs that this broker serves.</summary>
-    internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.ApiKeys;
+    internal IReadOnlyCollection<ApiKey> ServedApis => _endpoints.Composition.ApiKeys;
 
     /// <summary>Drops all client connections, for client tests. Clients may reconnect immediately.</summary>
-    internal void CutConnections() => _endpoints.AbortConnections();
+    internal void CutConnections() => _endpoints.Composition.AbortConnections();
 
     /// <summary>Simulates a kill for in-process tests: notifies no broker, transfers no leadership and writes no clean-shutdown marker.</summary>
     internal async Task CrashAsync()
@@ -247,7 +247,7 @@ public sealed class BrokerServer : IAsyncDisposable
             metrics.State.ReadFrom(new MetricsSource(node, member));
             metrics.Resources.WatchOutOfFiles(() => new ReplicaHealthSnapshot(node, member).OutOfFiles().Count);
             health.Watch(node, member);
-            endpoints.Serve(node, member, metrics, loggers);
+            endpoints.Composition.CreateServices(node, member, metrics, loggers);
             await member.JoinAsync(endpoints.Advertised, endpoints.Peer, cancellationToken);
             endpoints.Open();
             return member;

@@ -46,9 +46,6 @@ public readonly record struct PartitionStatus
     /// <summary>The offset the next record will get.</summary>
     public required Offset LogEndOffset { get; init; }
 
-    /// <summary>True if this replica is the leader and accepts writes.</summary>
-    public bool IsWritable => IsLeader && Health == ReplicaHealth.Healthy;
-
     /// <summary>
     /// The aborted transactions from <see cref="AbortedHistory.CompleteFrom"/> to <see cref="LastStableOffset"/>. Null unless a partition created
     /// this status.

@@ -2,31 +2,10 @@ using System.Collections.Immutable;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Net;
-using RaftLog.Protocol;
-using RaftLog.Replication.Time;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.AdminApi.FanOut;
-using RaftLog.Server.AdminApi.Sampling;
-using RaftLog.Server.Cluster;
-using RaftLog.Server.Cluster.Limits;
-using RaftLog.Server.Cluster.Network;
-using RaftLog.Server.Cluster.Node;
-using RaftLog.Server.Configuration;
-using RaftLog.Server.CoordinatorRuntime;
-using RaftLog.Server.CoordinatorRuntime.Groups;
-using RaftLog.Server.CoordinatorRuntime.Transactions;
-using RaftLog.Server.KafkaApi.Audit;
 using RaftLog.Server.KafkaApi.Connections;
-using RaftLog.Server.KafkaApi.Forwarding;
-using RaftLog.Server.KafkaApi.Handlers;
-using RaftLog.Server.KafkaApi.Quotas;
-using RaftLog.Server.KafkaApi.Requests;
-using RaftLog.Server.Observability;
-using RaftLog.Server.Security.Authentication;
-using RaftLog.Server.Security.Authorization;
 
 namespace RaftLog.Server.Hosting;
 
@@ -39,12 +18,6 @@ internal sealed class Endpoints : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly TaskCompletionSource<ConnectionServices> _isOpen;
     private readonly IReadOnlyList<IDisposable?> _owned;
-    private ConnectionServices? _connections;
-    private ApiServices? _apiServices;
-    private IAuthorizer? _authorizer;
-    private GroupCoordinator? _groups;
-    private TransactionService? _transactions;
-    private DeadlineWheel? _groupDeadlines;
 
     internal Endpoints(
         WebApplication app,
@@ -71,11 +44,8 @@ internal sealed class Endpoints : IAsyncDisposable
     /// <summary>The admin API.</summary>
     internal required ApiEndpoint Api { get; init; }
 
-    /// <summary>Faults to inject into client requests, or null for none.</summary>
-    internal IRequestFaults? RequestFaults { get; init; }
-
-    /// <summary>The supported Kafka APIs; empty before <see cref="Serve"/>.</summary>
-    internal IReadOnlyCollection<ApiKey> ApiKeys => _connections is { } open ? [.. open.Apis.All.Select(static api => api.Key)] : [];
+    /// <summary>The services behind the listeners. They are disposed after the listeners close.</summary>
+    internal required BrokerComposition Composition { get; init; }
 
     /// <summary>The endpoints advertised to clients.</summary>
     internal ImmutableArray<BrokerEndpoint> Advertised { get; }
@@ -83,61 +53,12 @@ internal sealed class Endpoints : IAsyncDisposable
     /// <summary>The endpoint advertised to other brokers; null for a standalone broker.</summary>
     internal PeerEndpoint? Peer { get; }
 
-    /// <summary>
-    /// Creates the handlers for client and forwarded requests. Clients still wait, but this broker may have to act as controller before it is ready.
-    /// </summary>
-    internal void Serve(BrokerNode node, ClusterMember member, BrokerMetrics metrics, ILoggerFactory loggers)
-    {
-        var groupLogger = loggers.CreateLogger("RaftLog.Server.Groups"); // scripts and log filters depend on this name
-        _groupDeadlines = new DeadlineWheel(node.Calendar);
-        var coordinators = new CoordinatorServices
-        {
-            Cluster = member.Metadata,
-            Partitions = node.Partitions,
-            Blocking = node.Blocking,
-            Payloads = node.Payloads,
-            Deadlines = _groupDeadlines,
-            Time = node.Calendar,
-            IsDateTrusted = () => node.Host.IsClockTrusted,
-            Logger = groupLogger,
-        };
-        _groups = new GroupCoordinator(coordinators, new GroupEventLogger(groupLogger, metrics.Groups));
-        _transactions = new TransactionService(
-            coordinators with { Logger = loggers.CreateLogger("RaftLog.Server.Transactions") }, _groups, node.PeerCalls, node.Time, metrics.Transactions);
-        _transactions.Register(node.Calls);
-        var highWatermarks = new HighWatermarkFetcher(member.Metadata, node.Partitions, node.PeerCalls);
-        node.Calls.Register(PeerCallKind.ReadPartitionEnds, highWatermarks.HandleAsync);
-        metrics.Groups.ReadFrom(new GroupMetricsSource(_groups, highWatermarks));
-        var (connections, handlers) = CreateConnections(node, member, _groups, _transactions, metrics, loggers);
-        _connections = connections;
-        metrics.Resources.WatchMemory("requests", () => connections.RequestMemory.HeldBytes, connections.Options.RequestMemoryBytesMax);
-        metrics.Resources.WatchMemory("responses", () => connections.UnsentBytes, connections.Options.UnsentBytesHardMax);
-        _authorizer = handlers.Authorizer;
-        _apiServices = CreateAdminApi(node, member, handlers, connections.Apis, highWatermarks, metrics);
-        member.Applying += image =>
-        {
-            var settings = member.Metadata.Configs.BrokerSettings(image);
-            connections.Limiter.Change(settings.MaxConnections, settings.MaxConnectionsPerIp);
-            if (connections.Quotas.ApplyMetadata(image)) connections.Connections.UnmuteAll();
-        };
-    }
-
-    /// <summary>Starts serving clients. Call after <see cref="Serve"/>.</summary>
+    /// <summary>Starts serving clients. Call after <see cref="BrokerComposition.CreateServices"/>.</summary>
     internal void Open()
     {
-        var connections = _connections ?? throw new InvalidOperationException("Serve must be called before Open.");
-
-        // Open only after the metadata is loaded, because it may override a configured password.
-        AdminAccess.Open(connections.Authentication!, _authorizer!); // all set by Serve
-        Api.Open(_apiServices!);
-        _isOpen.TrySetResult(connections);
+        Composition.OpenAdminEndpoint(AdminAccess, Api);
+        _isOpen.TrySetResult(Composition.Connections);
     }
-
-    /// <summary>Runs the coordinators' due work, for tests that advance the clock.</summary>
-    internal Task SweepCoordinatorsAsync() => Task.WhenAll(_groups?.SweepAsync() ?? Task.CompletedTask, _transactions?.Coordinator.SweepAsync() ?? Task.CompletedTask);
-
-    /// <summary>Drops all client connections, for client tests.</summary>
-    internal void AbortConnections() => _connections?.Connections.Abort();
 
     /// <summary>
     /// Closes the listeners, waits up to <paramref name="drain"/> for in-flight requests, then aborts the rest. Peers are disconnected last, because
@@ -147,9 +68,7 @@ internal sealed class Endpoints : IAsyncDisposable
     {
         using var deadline = new CancellationTokenSource(drain, time);
         var stopping = _app.StopAsync(deadline.Token);
-        if (_connections is { } connections) await connections.Connections.DrainAsync(deadline.Token);
-        _connections?.Audit?.Flush();
-        if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
+        await Composition.DrainAsync(deadline.Token);
         await disconnectPeers();
         await stopping;
         await DisposeAsync();
@@ -161,115 +80,6 @@ internal sealed class Endpoints : IAsyncDisposable
         _isOpen.TrySetCanceled();
         await _app.DisposeAsync();
         foreach (var owned in _owned) owned?.Dispose();
-        _connections?.Connections.Dispose();
-        _connections?.Audit?.Flush();
-        if (_connections?.Audit?.Topic is { } topic) await topic.DisposeAsync();
-        _transactions?.Dispose();
-        _groups?.Dispose();
-        _groupDeadlines?.Dispose();
+        await Composition.DisposeAsync();
     }
-
-    private (ConnectionServices Connections, HandlerServices Handlers) CreateConnections(
-        BrokerNode node, ClusterMember member, GroupCoordinator groups, TransactionService transactions, BrokerMetrics metrics, ILoggerFactory loggers)
-    {
-        var requests = new RequestMetricsAdapter(metrics);
-        var time = node.Time;
-        var quotas = new ClientQuotas(time, requests);
-        var transfers = new LeadershipTransfers(member.Metadata.SelfId, node.Partitions, node.PeerCalls, time);
-        var elections = new UncleanElections(member.Metadata, node.Host.UncleanRecovery.Describe, node.PeerCalls, time, loggers.CreateLogger("RaftLog.Server.Cluster"));
-        var internalProducer = new InternalProducer(member.Metadata, node.Partitions, node.PeerCalls, node.Payloads);
-        var audit = new AuditTrail(loggers, time)
-        {
-            Topic = node.Options.Security.Audit.Topic is { } topic
-                ? new AuditTopic(topic, member.Metadata, internalProducer, metrics.Audit.Drop, time, loggers.CreateLogger("RaftLog.Server.Security"))
-                : null,
-        };
-        var services = new HandlerServices
-        {
-            Cluster = member.Metadata,
-            Partitions = node.Partitions,
-            Authorizer = new AuditingAuthorizer(AuthorizerOf(node, member.Metadata, metrics, loggers), audit),
-            Audit = audit,
-            Metrics = requests,
-            Quotas = quotas,
-            Payloads = node.Payloads,
-            Deadlines = node.Host.Deadlines,
-            Blocking = node.Blocking,
-            Quorum = member.Metadata,
-            Groups = groups,
-            Transactions = transactions,
-            LogDirectories = node.Partitions,
-            Transfers = transfers,
-            UncleanElections = elections,
-            Time = time,
-            Calendar = node.Calendar,
-            Logger = loggers.CreateLogger("RaftLog.Server.Handlers"),
-            Fetch = node.Limits.Memory.Apply(new FetchOptions()),
-            DecompressedBytesMax = Math.Min(HandlerServices.DefaultDecompressedBytesMax, node.Limits.Memory.RequestBytes),
-        };
-        metrics.KafkaNames?.ReadFrom(new LayoutSource(member.Metadata, services.Leadership, node.Options.Listeners[0].Name));
-        var apis = ServedApis.Build(services);
-        node.Calls.RegisterController(PeerCallKind.ForwardRequest, new ForwardedRequests(apis, time).HandleAsync);
-        node.Calls.Register(PeerCallKind.TransferLeadership, transfers.HandleAsync);
-        node.Calls.Register(PeerCallKind.DescribeReplicas, elections.HandleAsync);
-        node.Calls.Register(PeerCallKind.AppendOwnRecords, internalProducer.HandleAsync);
-        var logger = loggers.CreateLogger("RaftLog.Server.Connections");
-        var connections = new ConnectionServices(OptionsOf(node.Options.Network, node.Limits), apis, requests, node.Payloads, quotas, time, logger)
-        {
-            Faults = RequestFaults,
-            Authentication = new AuthenticationServices(new UserDirectory(() => member.Metadata.Image, node.Administrator), time, logger) { Audit = audit },
-            Audit = audit,
-        };
-        return (connections, services);
-    }
-
-    private static ApiServices CreateAdminApi(
-        BrokerNode node, ClusterMember member, HandlerServices handlers, ApiTable apis, HighWatermarkFetcher highWatermarks, BrokerMetrics metrics)
-    {
-        var selfId = member.Metadata.SelfId;
-        var callers = new CallerFactory(handlers.Authorizer, handlers.Audit, node.Time);
-        var sampler = new LocalBrokerSampler(node, member, handlers.Taps, handlers.Quotas, metrics);
-        return new ApiServices
-        {
-            Cluster = member.Metadata,
-            Quorum = member.Metadata,
-            Leadership = handlers.Leadership,
-            Groups = handlers.Groups,
-            Callers = callers,
-            Calls = new ClientCalls(selfId, apis, handlers.Quotas, node.PeerCalls, node.Calls, node.Time),
-            Reports = new BrokerReports(
-                selfId, new LocalReporter(node, member, callers, sampler, handlers.Groups, highWatermarks, metrics), node.PeerCalls, node.Calls, node.Time),
-            Corruption = new CorruptionCalls(selfId, node.Partitions, node.PeerCalls, node.Calls, node.Time),
-            HighWatermarks = highWatermarks,
-            Bulk = new BulkLimits(node.Limits.Memory.AdminRequestBytes, node.Limits.Memory.AdminRequests),
-            DecompressedBytesMax = handlers.DecompressedBytesMax,
-            Time = node.Time,
-            Calendar = node.Calendar,
-        };
-    }
-
-    private IAuthorizer AuthorizerOf(BrokerNode node, ClusterMetadata cluster, BrokerMetrics metrics, ILoggerFactory loggers)
-    {
-        var security = node.Options.Security;
-        if (security.Authorizer == AuthorizerKind.None) return new AllowAll();
-        var rules = new AclAuthorizer(() => cluster.Image.Acls, AuthorizationChecks.SuperUsersOf(security))
-        {
-            AllowsEveryoneIfNoAcl = () => security.AllowEveryoneIfNoAcl && _isOpen.Task.IsCompletedSuccessfully,
-        };
-        return security.Authorizer == AuthorizerKind.Acl
-            ? rules
-            : new ObservingAuthorizer(
-                rules, (operation, resource) => metrics.Access.Missing(operation.ToString(), resource.ToString()), node.Time, loggers.CreateLogger("RaftLog.Server.Security"));
-    }
-
-    private static ConnectionOptions OptionsOf(NetworkOptions network, ResourceLimits limits) => limits.Memory.Apply(new ConnectionOptions
-    {
-        RequestBytesMax = network.RequestBytesMax,
-        RequestMemoryBytesMax = network.RequestMemoryMax,
-        InFlightRequestsMax = network.InFlightRequestsPerConnectionMax,
-        ConnectionsMax = network.ConnectionsMax,
-        ConnectionsPerIpMax = network.ConnectionsPerIpMax,
-        UnauthenticatedConnectionsMax = Math.Min(network.UnauthenticatedConnectionsMax, limits.ClientConnections.Count / 2),
-        IdleTimeout = network.IdleTimeout,
-    });
 }

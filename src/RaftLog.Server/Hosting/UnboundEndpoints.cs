@@ -120,7 +120,8 @@ internal sealed class UnboundEndpoints : IAsyncDisposable
 
         var peer = network is null ? (PeerEndpoint?)null : PeerListener.AdvertisedOf(_options, _peers?.IPEndPoint?.Port ?? PeerListener.PortOf(_options));
         if (_peers is not null) ServerLog.PeerListening(logger, _peers.IPEndPoint!.ToString(), $"{peer!.Value.Host}:{peer.Value.Port}");
-        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { RequestFaults = RequestFaults, AdminAccess = _access, Api = _api };
+        var composition = new BrokerComposition(RequestFaults, () => _isOpen.Task.IsCompletedSuccessfully);
+        return new Endpoints(_app, _isOpen, [.. Owned()], bound, _admin!.IPEndPoint!, [.. advertised], peer) { Composition = composition, AdminAccess = _access, Api = _api };
     }
 
     /// <inheritdoc/>

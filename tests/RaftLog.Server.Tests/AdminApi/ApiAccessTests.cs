@@ -128,7 +128,7 @@ public sealed class ApiAccessTests : IDisposable
         var gate = new ApiAccessControl(configuration.Options, new AdminAccess(null, null, TimeProvider.System, NullLogger.Instance));
         var context = new DefaultHttpContext { Request = { Method = "GET", Host = new HostString(host), Headers = { Authorization = login } } };
 
-        var problem = await Record.ExceptionAsync(() => gate.AuthorizeAsync(context, new ApiServices(broker.Handlers, null!, null!, null!, null!, null!))); // the gate asks no broker
+        var problem = await Record.ExceptionAsync(() => gate.AuthorizeAsync(context, new CallerFactory(broker.Handlers.Authorizer, broker.Handlers.Audit, broker.Handlers.Time)));
 
         Assert.Equal(refusal, problem?.Message[..(refusal?.Length ?? 0)]);
     }
