@@ -1,5 +1,5 @@
 using BenchmarkDotNet.Attributes;
-using RaftLog.Raft.Tests.Harness;
+using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Benchmarks;
 

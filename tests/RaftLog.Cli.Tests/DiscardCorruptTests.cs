@@ -90,7 +90,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         var shell = ShellOf(cluster);
         await shell.DoAsync($"topic create orders -p 1 -r {brokers}");
         foreach (var value in (string[])["first", Marked, "last"]) await shell.DoAsync("produce orders", $"{value}\n");
-        await Testing.Tests.Waiting.UntilAsync(() => cluster.Brokers.All(static broker => broker.Server!.Node.Host.Partitions.Any(static each => each.Status.HighWatermark.Value == 3)));
+        await Waiting.UntilAsync(() => cluster.Brokers.All(static broker => broker.Server!.Node.Host.Partitions.Any(static each => each.Status.HighWatermark.Value == 3)));
         await Task.WhenAll(cluster.Brokers.Select(static broker => broker.StopAsync()));
         foreach (var segment in _data.GetDirectories("orders-0.*", SearchOption.AllDirectories).SelectMany(static folder => folder.GetFiles("*.log")))
         {

@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Testing;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 

@@ -4,7 +4,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RaftLog.Records;
 using RaftLog.Testing;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 
@@ -147,7 +146,7 @@ public sealed class HandlerTests
     public async Task A_dead_letter_topic_that_does_not_exist_is_told_before_a_record_needs_it()
     {
         await using var broker = await StartBrokerAsync();
-        var log = new LogLines();
+        var log = new RecordingLogs();
         await using var application = await Application.StartAsync(broker.BootstrapServers, new Journal().Write, static o => o.DeadLetterTopic = "orders.dql", log: log);
 
         await Waiting.UntilAsync(() => log.Has(

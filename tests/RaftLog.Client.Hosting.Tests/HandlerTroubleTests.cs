@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RaftLog.Records;
 using RaftLog.Testing;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 

@@ -3,7 +3,6 @@ using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Testing;
 
 namespace RaftLog.Client.Hosting.Tests;

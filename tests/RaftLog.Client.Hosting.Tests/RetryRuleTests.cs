@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests;
 
@@ -10,7 +9,7 @@ public sealed class RetryRuleTests
     public async Task The_first_matching_rule_decides_and_other_exceptions_keep_the_default()
     {
         await using var broker = await Records.StartBrokerAsync("derived", "skipped", "slow", "other", "unreadable", "good");
-        var (journal, log) = (new Journal(), new LogLines());
+        var (journal, log) = (new Journal(), new RecordingLogs());
 
         await using (await Application.StartAsync(
             broker.BootstrapServers,

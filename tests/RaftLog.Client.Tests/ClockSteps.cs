@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Time.Testing;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests;
 

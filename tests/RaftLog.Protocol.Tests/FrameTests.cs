@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Runtime.InteropServices;
 using RaftLog.Protocol.Messages;
 using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Protocol.Tests;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using RaftLog.Protocol.Messages;
 using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Protocol.Tests;
 

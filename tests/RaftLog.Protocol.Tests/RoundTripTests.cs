@@ -1,4 +1,5 @@
 using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Protocol.Tests;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Protocol.Tests;
 

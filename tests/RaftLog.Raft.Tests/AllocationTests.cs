@@ -1,4 +1,4 @@
-using RaftLog.Raft.Tests.Harness;
+using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests;
 

@@ -1,5 +1,6 @@
 using RaftLog.Primitives;
 using RaftLog.Raft.Tests.Harness;
+using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests;
 

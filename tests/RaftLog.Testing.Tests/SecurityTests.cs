@@ -1,5 +1,4 @@
 using RaftLog.Client;
-using RaftLog.Client.Tests.Security;
 using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 

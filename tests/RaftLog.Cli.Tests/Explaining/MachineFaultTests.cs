@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using RaftLog.Client.Tests.Security;
 using RaftLog.Server;
 using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;

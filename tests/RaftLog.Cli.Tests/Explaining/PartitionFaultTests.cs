@@ -1,6 +1,5 @@
 using RaftLog.Cli.Tests.Operating;
 using RaftLog.Primitives;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Cli.Tests.Explaining;
 

@@ -1,5 +1,3 @@
-using RaftLog.Testing.Tests;
-
 namespace RaftLog.Cli.Tests.Operating;
 
 /// <summary>What the examples of the operators' verbs, and their tests, need beside a <see cref="Scene"/>.</summary>

@@ -1,7 +1,6 @@
 using RaftLog.Coordination;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Cli.Tests.Operating;
 

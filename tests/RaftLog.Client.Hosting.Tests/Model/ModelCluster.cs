@@ -10,7 +10,6 @@ using RaftLog.Protocol.Messages;
 using RaftLog.Records;
 using RaftLog.Server;
 using RaftLog.Testing;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Hosting.Tests.Model;
 

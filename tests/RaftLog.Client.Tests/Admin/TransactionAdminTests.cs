@@ -1,7 +1,6 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Client.Tests.Transactions;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Admin;
 

@@ -1,7 +1,7 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Client.Tests.Consuming;
 using RaftLog.Server.Configuration;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 

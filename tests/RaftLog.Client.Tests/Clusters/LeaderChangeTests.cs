@@ -1,5 +1,5 @@
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 

@@ -1,6 +1,5 @@
 using RaftLog.Primitives;
-using RaftLog.Server.Tests.Clusters;
-using RaftLog.Testing.Tests;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Clusters;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 

@@ -1,10 +1,8 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Consuming;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 

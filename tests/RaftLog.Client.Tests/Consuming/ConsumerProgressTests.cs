@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Consuming;

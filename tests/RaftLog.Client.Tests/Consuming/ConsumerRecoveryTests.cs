@@ -1,11 +1,9 @@
 using System.Text;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 

@@ -3,7 +3,6 @@ using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 

@@ -3,7 +3,6 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 

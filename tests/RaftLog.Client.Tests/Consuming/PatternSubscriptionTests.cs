@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Consuming;
 

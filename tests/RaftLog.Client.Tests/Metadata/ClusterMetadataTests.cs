@@ -3,7 +3,6 @@ using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Metadata;
 

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Metadata;
 

@@ -1,6 +1,6 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Producing;
 

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Producing;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Producing;
 

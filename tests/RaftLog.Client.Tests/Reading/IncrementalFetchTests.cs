@@ -6,7 +6,6 @@ using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Reading;
 

@@ -1,8 +1,7 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Primitives;
 using RaftLog.Protocol;
-using RaftLog.Server.Tests.Clusters;
-using RaftLog.Testing.Tests;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Reading;
 

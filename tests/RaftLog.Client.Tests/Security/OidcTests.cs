@@ -5,9 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Connections.Security;
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.PeerProtocol.Tests.Support;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Security;
 

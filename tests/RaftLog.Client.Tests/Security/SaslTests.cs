@@ -2,7 +2,7 @@ using Microsoft.Extensions.Time.Testing;
 using RaftLog.Client.Connections;
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Client.Tests.Security;
 

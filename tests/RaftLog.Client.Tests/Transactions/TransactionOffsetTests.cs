@@ -1,6 +1,5 @@
 using RaftLog.Client.Tests.Brokers;
 using RaftLog.Protocol;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Transactions;
 

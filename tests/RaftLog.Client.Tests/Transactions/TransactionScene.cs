@@ -1,5 +1,4 @@
 using RaftLog.Client.Tests.Brokers;
-using RaftLog.Testing.Tests;
 
 namespace RaftLog.Client.Tests.Transactions;
 

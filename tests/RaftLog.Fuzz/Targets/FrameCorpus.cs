@@ -1,6 +1,6 @@
 using System.Buffers;
 using RaftLog.Protocol;
-using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Fuzz.Targets;
 

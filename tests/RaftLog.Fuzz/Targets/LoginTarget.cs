@@ -7,7 +7,7 @@ using RaftLog.Coordination.Metadata.Records;
 using RaftLog.Fuzz.Mutation;
 using RaftLog.Primitives;
 using RaftLog.Server.Security.Authentication;
-using RaftLog.Server.Tests.Security;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Fuzz.Targets;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using RaftLog.Primitives;
-using RaftLog.Storage.Tests.Log;
+using RaftLog.Simulation;
 
 namespace RaftLog.Fuzz.Targets;
 

@@ -1,8 +1,8 @@
 using RaftLog.Primitives;
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.Storage.Tests.Log;
 
 namespace RaftLog.Fuzz.Targets;
 

@@ -6,7 +6,6 @@ using RaftLog.Records;
 using RaftLog.Simulation;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;
-using RaftLog.Storage.Tests.Log;
 
 namespace RaftLog.Fuzz.Targets;
 

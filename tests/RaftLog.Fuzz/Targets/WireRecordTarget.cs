@@ -1,7 +1,7 @@
 using System.Globalization;
 using RaftLog.Fuzz.Mutation;
 using RaftLog.Protocol;
-using RaftLog.Protocol.Tests.Support;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Fuzz.Targets;
 

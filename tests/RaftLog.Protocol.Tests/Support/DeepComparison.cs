@@ -1,4 +1,5 @@
 using System.Collections;
+using RaftLog.Simulation.Wire;
 
 namespace RaftLog.Protocol.Tests.Support;
 

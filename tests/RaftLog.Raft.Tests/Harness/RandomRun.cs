@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests.Harness;
 

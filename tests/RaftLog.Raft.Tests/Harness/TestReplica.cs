@@ -1,5 +1,6 @@
 using System.Text;
 using RaftLog.Primitives;
+using RaftLog.Simulation.Consensus;
 
 namespace RaftLog.Raft.Tests.Harness;
 

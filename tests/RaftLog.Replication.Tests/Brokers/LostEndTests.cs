@@ -1,5 +1,6 @@
 using RaftLog.Raft;
 using RaftLog.Replication.Partitions;
+using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Node;
 using static RaftLog.Replication.Tests.Brokers.RefillTests;
@@ -116,7 +117,7 @@ public sealed class LostEndTests
         cluster.Heal();
         cluster.RunUntil(() => cluster.Nodes.All(IsWhole), 9000, "all are trusted again");
 
-        Assert.Empty(Repair.Corruption.Find(cluster[1].Partition().Replica.Store));
+        Assert.Empty(Corruption.Find(cluster[1].Partition().Replica.Store));
         Assert.Empty(cluster[1].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
     }
 

@@ -57,7 +57,7 @@ public sealed class MissingSegmentTests
     public void Leader_reports_once_that_its_oldest_segment_is_missing_unless_it_was_trimmed(bool isDeletedByHand, int expected)
     {
         using var cluster = Filled();
-        using var errors = new Errors();
+        using var errors = new RecordingLogs();
         if (!isDeletedByHand) _ = cluster.Leader()!.Partition().TrimAsync(new Offset(70));
         cluster.Run(500);
         foreach (var node in cluster.Nodes)
@@ -74,7 +74,7 @@ public sealed class MissingSegmentTests
 
         Assert.All(cluster.Nodes, AssertNeverRefilled);
         Assert.True(cluster.Leader()!.Partition().Replica.Store.FirstOffset > Offset.Zero);
-        Assert.Equal(expected, errors.Lines.Count(static line => line.StartsWith("Missing segments in orders-0", StringComparison.Ordinal)));
+        Assert.Equal(expected, errors.Lines.Count(static line => line.Level >= LogLevel.Error && line.Text.StartsWith("Missing segments in orders-0", StringComparison.Ordinal)));
     }
 
     private static TestCluster Filled()
@@ -97,23 +97,4 @@ public sealed class MissingSegmentTests
     private static bool IsComplete(TestNode node) => IsWhole(node) && node.Partition().Replica.Store is { FirstOffset.Value: 0, EndOffset.Value: 100 };
 
     private static void AssertNeverRefilled(TestNode node) => Assert.DoesNotContain(DataDirectory.QuarantineDirectory, node.Disk.ListDirectories(""));
-
-    private sealed class Errors : ILoggerFactory, ILogger
-    {
-        internal List<string> Lines { get; } = [];
-
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Error;
-
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Lines.Add(formatter(state, exception));
-
-        public void Dispose() => Lines.Clear();
-    }
 }

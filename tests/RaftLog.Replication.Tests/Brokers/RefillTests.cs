@@ -3,6 +3,7 @@ using RaftLog.Raft;
 using RaftLog.Records;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas;
+using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
@@ -31,7 +32,7 @@ public sealed class RefillTests
         cluster[3].Start();
         Assert.Equal(isMissing, cluster[3].Partition().IsRefilling);
         Assert.Equal(ReplicaHealth.Healthy, cluster[3].Partition().Status.Health);
-        Repair.Corruption.Scrub(cluster[3]);
+        Corruption.Scrub(cluster[3]);
         cluster.RunUntil(() => IsWhole(cluster[3]), 3000, "complete");
 
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);

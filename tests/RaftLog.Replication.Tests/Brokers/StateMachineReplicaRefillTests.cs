@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using RaftLog.Raft;
 using RaftLog.Replication.Replicas;
-using RaftLog.Replication.Tests.Repair;
+using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;

@@ -3,7 +3,7 @@ using RaftLog.Replication.Compaction;
 using RaftLog.Replication.Partitions;
 using RaftLog.Replication.Replicas.Repair;
 using RaftLog.Replication.Tests.Brokers;
-using RaftLog.Replication.Tests.Repair;
+using RaftLog.Replication.Tests.Replicas.Repair;
 using RaftLog.Storage.Log;
 
 namespace RaftLog.Replication.Tests.Compaction;

@@ -11,11 +11,11 @@ using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Security.Authorization;
-using RaftLog.Server.Tests.Cluster;
-using RaftLog.Server.Tests.Clusters;
 using RaftLog.Server.Tests.Configuration;
-using RaftLog.Server.Tests.Handlers.Admin;
-using RaftLog.Server.Tests.Security.Access;
+using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.Server.Tests.Security.Authorization;
+using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -1,6 +1,7 @@
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.Server.Tests.Integration;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -7,8 +7,9 @@ using RaftLog.Server.AdminApi.FanOut;
 using RaftLog.Server.AdminApi.Models;
 using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Observability;
-using RaftLog.Server.Tests.Clusters;
-using RaftLog.Server.Tests.Handlers.Admin;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 
@@ -22,7 +23,7 @@ public sealed class LostBrokerTests
         await using var cluster = await TestCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
         await api.CreateAsync("safe", partitions: 3, replicas: 3);
-        await using var kafka = new Transactions.TransactionCluster(cluster);
+        await using var kafka = new TransactionCluster(cluster);
         await kafka.CreateAsync("lost", 3);
         await api.GetAsync<RecordPage>("topics/lost/records");
         await TestCluster.EventuallyAsync(async () =>

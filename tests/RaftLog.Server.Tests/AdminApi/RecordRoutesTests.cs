@@ -1,7 +1,7 @@
 using System.Text;
 using RaftLog.Records;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Tests.Transactions;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using RaftLog.Server.AdminApi;
-using RaftLog.Server.Tests.Handlers;
+using RaftLog.Server.Tests.KafkaApi.Handlers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

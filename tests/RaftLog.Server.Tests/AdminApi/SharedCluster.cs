@@ -1,8 +1,8 @@
 using RaftLog.Coordination.Configs;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using RaftLog.Server.Tests.Clusters;
-using RaftLog.Server.Tests.Transactions;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

@@ -1,6 +1,6 @@
 using RaftLog.Protocol;
 using RaftLog.Server.AdminApi.Models;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.AdminApi;
 

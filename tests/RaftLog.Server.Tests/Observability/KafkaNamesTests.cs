@@ -6,7 +6,7 @@ using RaftLog.Primitives;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Observability;
 using RaftLog.Server.Observability.KafkaNames;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Observability;
 

@@ -7,7 +7,8 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
-using RaftLog.Server.Tests.Clusters;
+using RaftLog.Simulation.Wire;
+using RaftLog.TestKit.Brokers;
 
 namespace RaftLog.Server.Tests.Security;
 

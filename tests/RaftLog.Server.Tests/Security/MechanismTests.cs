@@ -3,6 +3,7 @@ using System.Text;
 using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Security.Authentication;
+using RaftLog.Simulation.Wire;
 using static RaftLog.Server.Tests.Security.LoginBench;
 
 namespace RaftLog.Server.Tests.Security;

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using RaftLog.Primitives;
 using RaftLog.Records;
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

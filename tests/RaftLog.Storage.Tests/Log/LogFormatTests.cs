@@ -1,3 +1,4 @@
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 
 namespace RaftLog.Storage.Tests.Log;

@@ -1,5 +1,6 @@
 using CsCheck;
 using RaftLog.Primitives;
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 using RaftLog.Storage.Node;

@@ -1,4 +1,5 @@
 using RaftLog.Primitives;
+using RaftLog.Simulation;
 using RaftLog.Storage.Disks;
 using RaftLog.Storage.Log;
 

@@ -1,0 +1,33 @@
+namespace RaftLog.Cli.Tests.Framework;
+
+/// <summary>Commands before <c>| head -1</c> or <c>| grep -q</c>.</summary>
+public class BrokenPipeTests(LiveCluster live)
+{
+    [Theory]
+    [InlineData("table")]
+    [InlineData("json")]
+    [InlineData("jsonl")]
+    [InlineData("yaml")]
+    public async Task All_changes_are_made_and_a_failure_is_told_though_nobody_reads(string format)
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Payments);
+
+        var outcome = await scene.Shell.Start(["topic", "create", scene.Orders, scene.Payments, scene.Billing, "-o", format], Stream.Null, new BrokenPipe()).Ended;
+
+        outcome.Fails(ExitCode.Failed, "1 of 3 changes failed.");
+        await scene.SettleAsync();
+        await scene.DoAsync("topic describe billing");
+    }
+
+    [Fact]
+    public async Task A_produce_that_fails_does_not_end_with_0()
+    {
+        var scene = new Scene(live);
+        await scene.CreateAsync(scene.Payments);
+
+        var outcome = await scene.Shell.Start(["produce", scene.Payments, "-f", "%k:%v"], new MemoryStream("a:1\nbad"u8.ToArray()), new BrokenPipe()).Ended;
+
+        outcome.Fails(ExitCode.Failed, "Line 2", "All lines up to line 1 were written.");
+    }
+}

@@ -1,0 +1,80 @@
+using System.IO.Compression;
+using System.Net;
+using System.Net.Sockets;
+
+namespace RaftLog.Cli.Tests.Framework;
+
+/// <summary>Without <c>--admin-url</c>, the usual port of the brokers' machine is asked, and any cluster may answer there.</summary>
+public class GuessedEndpointTests(LiveCluster live)
+{
+    private const string Explain = "explain slow --for 100ms";
+
+    [Fact]
+    public async Task That_of_another_cluster_explains_nothing_and_is_in_no_bundle()
+    {
+        await using var other = await LiveCluster.StartAsync(1, isSteady: true);
+        var shell = Guessing(live.Administrator(), other);
+
+        // Brokers that are slow to identify themselves count as unreachable, and the guessed endpoint is then trusted.
+        var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
+        var bundle = await shell.DoAsync("debug bundle --file b.zip");
+
+        refusal.Fails(ExitCode.UsageError, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
+        Assert.Contains("belongs to another cluster", bundle.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("metrics.txt", FilesOf(shell));
+        await shell.DoAsync($"{Explain} --admin-url {other.AdminUrl}");
+    }
+
+    [Fact]
+    public async Task That_of_the_same_cluster_is_asked()
+    {
+        var shell = Guessing(live.Administrator(), live);
+
+        await shell.DoAsync(Explain);
+        await shell.DoAsync("debug bundle --file b.zip");
+
+        Assert.Contains("metrics.txt", FilesOf(shell));
+    }
+
+    [Fact]
+    public async Task It_explains_while_the_port_for_clients_does_not_answer()
+    {
+        var shell = Guessing(live.Administrator(), live);
+
+        var outcome = await shell.DoAsync($"{Explain} -b {live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"]} -o json");
+
+        Assert.Equal("ProduceExplanation", outcome.Json.GetProperty("kind").GetString());
+        Assert.Contains($"Showing the response from {live.AdminUrl}", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_program_at_the_guessed_port_gets_no_password()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var shell = Guessing(live.Administrator(), live);
+        shell.UsualAdminPort = ((IPEndPoint)listener.LocalEndpoint).Port;
+        var cancellation = TestContext.Current.CancellationToken;
+
+        var outcome = shell.RunAsync(Explain);
+        using var connection = await listener.AcceptTcpClientAsync(cancellation);
+        using var reader = new StreamReader(connection.GetStream());
+        while (await reader.ReadLineAsync(cancellation) is { Length: > 0 } line) Assert.DoesNotContain("Authorization", line, StringComparison.Ordinal);
+        await connection.GetStream().WriteAsync("HTTP/1.1 401 No\r\nWWW-Authenticate: Basic realm=\"other\"\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), cancellation);
+
+        (await outcome).Fails(ExitCode.NotAuthorized, "HTTP 401");
+    }
+
+    private static Shell Guessing(Shell shell, LiveCluster atUsualPort)
+    {
+        shell.Variables.Remove("RAFTLOG_ADMIN_URL");
+        shell.UsualAdminPort = new Uri(atUsualPort.AdminUrl).Port;
+        return shell;
+    }
+
+    private static List<string> FilesOf(Shell shell)
+    {
+        using var zip = ZipFile.OpenRead(Path.Combine(shell.Folder, "b.zip"));
+        return [.. zip.Entries.Select(static entry => entry.Name)];
+    }
+}

@@ -1,0 +1,27 @@
+using RaftLog.Storage.Node;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Cluster;
+
+/// <summary>Brokers remember how old each other's data directories are, also without a new connection.</summary>
+public sealed class DirectoryGenerationUpdaterTests
+{
+    [Fact]
+    public async Task A_broker_that_wrote_makes_its_directory_older_and_the_others_remember_that()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var generationUpdater = cluster[1].Node.GenerationUpdater!;
+        var before = DirectoryGeneration.Load(cluster.DiskOf(1)).Current;
+
+        var written = await generationUpdater.AdvanceAsync(written: -1, TestContext.Current.CancellationToken);
+
+        Assert.Equal(before + 1, DirectoryGeneration.Load(cluster.DiskOf(1)).Current);
+        foreach (var other in new[] { 2, 3 })
+        {
+            var remembered = DirectoryGeneration.Load(cluster.DiskOf(other)).HighestBefore(cluster[1].Node.Identity.NodeUuid, incarnation: Guid.Empty);
+            Assert.Equal(before + 1, remembered);
+        }
+
+        Assert.True(written > 0);
+    }
+}

@@ -1,0 +1,36 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using RaftLog.Primitives;
+using RaftLog.Server.Cluster.Partitions;
+
+namespace RaftLog.Server.Tests.Cluster;
+
+public sealed class PartitionApplierTests
+{
+    /// <summary>Found by a simulator run: two brokers restored from copies elected each other in a partition that had been moved away from both.</summary>
+    [Fact]
+    public async Task Metadata_that_may_be_old_open_nothing_before_the_controller_has_said_what_is_new()
+    {
+        await using var cluster = await TestBroker.StartAsync();
+        await using var broker = await TestBroker.StartAsync();
+        cluster.Cluster.CreateOn("orders", [1]);
+        var image = cluster.Cluster.Image;
+        var self = image.TopicsByName["orders"].Partitions[0].Assignment[0];
+        var applier = new PartitionApplier(broker.Host, cluster.Cluster.Configs, self, TimeProvider.System, NullLogger.Instance);
+        var heardOf = 0;
+        applier.Applying += applied => heardOf = applied.Brokers.Count;
+
+        applier.Start(awaitsController: true);
+        applier.Post(image, new LogIndex(7));
+        await applier.AppliedAsync();
+        Assert.Equal((1, 0, 0L), (heardOf, broker.Host.Partitions.Count(), applier.AppliedIndex.Value));
+
+        applier.SetRegistrationIndex(new LogIndex(8));
+        await applier.AppliedAsync();
+        Assert.Empty(broker.Host.Partitions);
+
+        applier.Post(image, new LogIndex(8));
+        await applier.AppliedAsync();
+        Assert.Equal("orders", Assert.Single(broker.Host.Partitions).Name.Topic);
+        await applier.StopAsync();
+    }
+}

@@ -1,0 +1,243 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Compaction;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.CoordinatorRuntime;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
+
+/// <summary>The life of a coordinator's shard over a real partition: loading, being asked meanwhile, ending.</summary>
+public sealed class GroupShardTests
+{
+    private const string Group = "g";
+
+    [Fact]
+    public async Task A_shard_that_finds_no_thread_to_load_with_says_so_and_loads_when_it_finds_one()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        await CommitAsync(client, 7);
+        broker.Groups.Dispose();
+        broker.RefusesBlockingWork = true;
+        using var next = Successor(broker);
+
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+        broker.RefusesBlockingWork = false;
+        await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
+        Assert.Equal(7, PositionIn(await AskAsync(next)));
+    }
+
+    [Fact]
+    public async Task Who_asks_while_the_state_is_read_is_told_so_and_the_load_misses_nothing()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        for (var i = 1; i <= 50; i++) await CommitAsync(client, i);
+        broker.Groups.Dispose();
+        var work = new HeldWork();
+        using var next = Successor(broker, work);
+
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+        work.LetGo();
+        Assert.Equal(50, PositionIn(await AskAsync(next)));
+    }
+
+    [Fact]
+    public async Task A_load_that_has_begun_goes_on_when_no_thread_takes_its_next_piece()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        for (var i = 1; i <= 5; i++) await CommitManyAsync(client, rows: 200, i, metadataLength: 4000);
+        Assert.True(broker.PartitionOf(TopicNames.ConsumerOffsets).SizeInBytes > 3 << 20, "several pieces");
+        broker.Groups.Dispose();
+        var work = new HeldWork();
+        using var next = Successor(broker, work);
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+
+        broker.RefusesBlockingWork = true;
+        work.LetGo();
+
+        Assert.Equal(5, PositionIn(await AskAsync(next)));
+    }
+
+    [Fact]
+    public async Task Who_looks_for_many_coordinators_waits_for_all_their_loads_together_and_a_second_at_most()
+    {
+        await using var broker = await StartAsync(offsetsPartitions: 4);
+        using var client = await broker.ConnectAsync();
+        string[] groups = [.. Enumerable.Range(0, 8).Select(static i => $"group-{i}")];
+        foreach (var group in groups) await CommitAsync(client, 1, group);
+        broker.Groups.Dispose();
+        var time = new FakeTimeProvider();
+        using var next = Successor(broker, new HeldWork(), time);
+
+        var locating = next.LocateAsync(groups);
+        Assert.False(locating.IsCompleted);
+        time.Advance(TimeSpan.FromSeconds(1));
+
+        var (partitions, error) = await locating;
+        Assert.Equal((groups.Length, ErrorCode.None), (partitions.Count, error));
+        Assert.True(partitions.Distinct().Count() > 1, "all in one partition");
+    }
+
+    [Fact]
+    public async Task A_coordinator_that_ends_leaves_nobody_without_an_answer()
+    {
+        await using var broker = await StartAsync();
+        using var client = await broker.ConnectAsync();
+        await CommitAsync(client, 1);
+        var asked = Enumerable.Range(0, 20).Select(_ => AskAsync(broker.Groups)).ToList();
+
+        broker.Groups.Dispose();
+
+        var answers = await Task.WhenAll(asked);
+        Assert.All(answers, static answer => Assert.True(answer.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator));
+        Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
+    }
+
+    /// <summary>The first piece has a group whose tombstones lie in the last.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_load_that_compaction_overtakes_loses_no_offset_and_brings_none_back(bool tombstonesGo)
+    {
+        var compaction = new CompactionSettings { DeleteRetentionMs = tombstonesGo ? 0 : 86_400_000 };
+        await using var broker = await StartAsync(new PartitionSettings { SegmentBytes = 16 << 10, Compaction = compaction });
+        broker.Host.Cleaner.Options = new CleanerOptions { IsPaused = true };
+        var partition = broker.PartitionOf(TopicNames.ConsumerOffsets);
+        using var client = await broker.ConnectAsync();
+        await CommitAsync(client, 3, "early");
+        await CommitAsync(client, 4, "deleted");
+        await CommitManyAsync(client, rows: 400, position: 1, metadataLength: 4000);
+        await client.AskAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["deleted"] }, 2);
+        var tombstonesEnd = partition.Status.HighWatermark;
+        await CommitManyAsync(client, rows: 150, position: 2, metadataLength: 4000);
+        broker.Groups.Dispose();
+        var work = new HeldWork();
+        using var next = Successor(broker, work);
+        Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
+        work.RunOne();
+
+        broker.Host.Cleaner.Options = new CleanerOptions();
+        await TestCluster.EventuallyAsync(() =>
+        {
+            broker.Host.Cleaner.CheckNow();
+            return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End) >= tombstonesEnd;
+        });
+        work.LetGo();
+
+        await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
+        Assert.Equal((2, 3), (PositionIn(await AskAsync(next)), PositionIn(await AskAsync(next, "early"))));
+        Assert.Empty((await AskAsync(next, "deleted")).Topics);
+    }
+
+    /// <summary>Another coordinator of the same partitions, as the next process would have.</summary>
+    private static GroupCoordinator Successor(TestBroker broker, HeldWork? work = null, TimeProvider? time = null) => new(new CoordinatorServices
+    {
+        Cluster = broker.Cluster,
+        Partitions = broker,
+        Blocking = work is null ? broker : work.On(broker),
+        Payloads = broker.Payloads,
+        Deadlines = broker.Handlers.Deadlines,
+        Time = time ?? TimeProvider.System,
+        Logger = NullLogger.Instance,
+    }, new TestGroupObserver());
+
+    private static async Task<TestBroker> StartAsync(PartitionSettings? settings = null, int offsetsPartitions = 1)
+    {
+        var broker = await TestBroker.StartAsync(new TestBrokerOptions
+        {
+            Configs = new() { ["offsets.topic.num.partitions"] = offsetsPartitions.ToString(CultureInfo.InvariantCulture) },
+            Partitions = settings ?? new PartitionSettings(),
+        });
+        broker.Cluster.CreateOn("orders", [1]);
+        using var client = await broker.ConnectAsync();
+        await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+        return broker;
+    }
+
+    private static async Task CommitAsync(RawClient client, long position, string group = Group)
+    {
+        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            new OffsetCommitRequest
+            {
+                GroupId = group,
+                GenerationIdOrMemberEpoch = -1,
+                Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
+            }, 8);
+        Assert.Equal(ErrorCode.None, answer.Topics[0].Partitions[0].ErrorCode);
+    }
+
+    /// <summary>Commits the same offset again and again, in one request.</summary>
+    private static async Task CommitManyAsync(RawClient client, int rows, long position, int metadataLength = 0)
+    {
+        var row = new OffsetCommitRequest.Partition { PartitionIndex = 0, CommittedOffset = position, CommittedMetadata = new string('m', metadataLength) };
+        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+            new OffsetCommitRequest
+            {
+                GroupId = Group,
+                GenerationIdOrMemberEpoch = -1,
+                Topics = [new() { Name = "orders", Partitions = [.. Enumerable.Repeat(row, rows)] }],
+            }, 8);
+        Assert.All(answer.Topics[0].Partitions, static answered => Assert.Equal(ErrorCode.None, answered.ErrorCode));
+    }
+
+    private static long PositionIn(OffsetFetchResponse.Group group)
+    {
+        Assert.Equal(ErrorCode.None, group.ErrorCode);
+        return group.Topics[0].Partitions[0].CommittedOffset;
+    }
+
+    private static Task<OffsetFetchResponse.Group> AskAsync(GroupCoordinator coordinator, string group = Group)
+    {
+        var call = new FetchCall(group);
+        coordinator.Post(group, call);
+        return call.Task;
+    }
+
+    /// <summary>Takes work that may block and begins it when it is told to.</summary>
+    private sealed class HeldWork : Server.Cluster.IBlockingThreads
+    {
+        private readonly List<IThreadPoolWorkItem> _held = [];
+        private Server.Cluster.IBlockingThreads? _threads;
+        private bool _isHolding = true;
+
+        internal HeldWork On(Server.Cluster.IBlockingThreads threads)
+        {
+            _threads = threads;
+            return this;
+        }
+
+        public bool TryRun(IThreadPoolWorkItem work)
+        {
+            lock (_held)
+            {
+                if (!_isHolding) return _threads!.TryRun(work); // On comes first
+                _held.Add(work);
+                return true;
+            }
+        }
+
+        /// <summary>Runs one piece, here.</summary>
+        internal void RunOne()
+        {
+            var work = Assert.Single(_held);
+            _held.Clear();
+            work.Execute();
+        }
+
+        /// <summary>Runs what was held to its end, here.</summary>
+        internal void LetGo()
+        {
+            lock (_held) _isHolding = false;
+            foreach (var work in _held) work.Execute();
+        }
+    }
+}

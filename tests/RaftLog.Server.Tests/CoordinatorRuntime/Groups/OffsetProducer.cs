@@ -1,0 +1,81 @@
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
+
+/// <summary>A client that commits the offset of one partition, by itself or in transactions of any version.</summary>
+internal sealed class OffsetProducer(TransactionCluster cluster)
+{
+    private const string Group = "g";
+    private const string Topic = "orders";
+    private const string Id = "tx";
+
+    internal ProducerIdentity Identity { get; private set; }
+
+    /// <summary>Of its requests about a transaction; 5 is protocol v2.</summary>
+    internal short Version { get; set; } = 3;
+
+    /// <summary>Has the topic and <c>__consumer_offsets</c> created.</summary>
+    internal static async Task<OffsetProducer> StartAsync(TransactionCluster cluster)
+    {
+        await cluster.CreateAsync(Topic, 1);
+        await cluster.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
+        return new OffsetProducer(cluster);
+    }
+
+    internal static TxnOffsetCommitRequest Request(string id, ProducerIdentity producer, string group, string topic, long position) => new()
+    {
+        TransactionalId = id,
+        ProducerId = producer.Id,
+        ProducerEpoch = producer.Epoch,
+        GroupId = group,
+        Topics = [new() { Name = topic, Partitions = [new() { CommittedOffset = position }] }],
+    };
+
+    internal async Task InitAsync() => Identity = (await RawProducer.StartAsync(cluster, isV2: false, Id)).Identity;
+
+    /// <summary>Sends an offset to the transaction as a client of its version does; succeeds.</summary>
+    internal async Task SendAsync(long position)
+    {
+        if (Version < 5) Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<AddOffsetsToTxnResponse>(TransactionRequests.AddOffsets(Id, Identity, Group), Version));
+        Assert.Equal([ErrorCode.None], await TrySendAsync(position));
+    }
+
+    /// <summary>TxnOffsetCommit alone; the outcome of each partition.</summary>
+    internal async Task<List<ErrorCode>> TrySendAsync(long position, Action<TxnOffsetCommitRequest>? alter = null)
+    {
+        var request = Request(Id, Identity, Group, Topic, position);
+        alter?.Invoke(request);
+        var answer = await cluster.AskAsync<TxnOffsetCommitResponse>(request, Version, static answer => !answer.Topics[^1].Partitions[0].ErrorCode.IsRetriable());
+        return [.. answer.Topics.SelectMany(static topic => topic.Partitions, static (_, row) => row.ErrorCode)];
+    }
+
+    internal async Task EndAsync(bool commits)
+    {
+        var answer = await cluster.AskAsync<EndTxnResponse>(TransactionRequests.End(Id, Identity, commits), Version);
+        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        if (Version >= 5) Identity = new(answer.ProducerId, answer.ProducerEpoch);
+    }
+
+    /// <summary>Commits without a transaction, in as many records of 4 kB as asked; succeeds.</summary>
+    internal async Task CommitAsync(long position, string group = Group, int records = 1)
+    {
+        var row = new OffsetCommitRequest.Partition { CommittedOffset = position, CommittedMetadata = new string('m', 4000) };
+        var request = new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = Topic, Partitions = [.. Enumerable.Repeat(row, records)] }] };
+        Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<OffsetCommitResponse>(request, 8));
+    }
+
+    /// <summary>The committed offset, once no transaction has one pending.</summary>
+    internal async Task<long> StablePositionAsync(string group = Group) => (await FetchAsync(group, isFinal: null)).CommittedOffset;
+
+    internal async Task<bool> IsUnstableAsync() =>
+        (await FetchAsync(Group, static answer => answer.ErrorCode == ErrorCode.None)).ErrorCode == ErrorCode.UnstableOffsetCommit;
+
+    private async Task<OffsetFetchResponse.Partition> FetchAsync(string group, Func<OffsetFetchResponse, bool>? isFinal)
+    {
+        var request = new OffsetFetchRequest { GroupId = group, RequireStable = true, Topics = [new() { Name = Topic, PartitionIndexes = [0] }] };
+        return (await cluster.AskAsync(request, 7, isFinal)).Topics[0].Partitions[0];
+    }
+}

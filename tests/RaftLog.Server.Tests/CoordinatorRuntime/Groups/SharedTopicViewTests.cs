@@ -1,0 +1,25 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.CoordinatorRuntime.Groups;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Groups;
+
+public sealed class SharedTopicViewTests
+{
+    /// <summary>Groups resolve their patterns again only when they see another view, and what a pattern yields depends on who may read it.</summary>
+    [Fact]
+    public async Task A_change_of_permissions_alone_makes_another_view()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var views = new SharedTopicView();
+        var before = views.Of(broker.Cluster.Image);
+        Assert.Same(before, views.Of(broker.Cluster.Image));
+
+        var rule = new StandardAcl("User:anna", AclResource.Topic, AclPattern.Literal, "t", "*", AclOperation.Read, AclPermission.Allow);
+        await broker.Cluster.DecideAsync(machine => machine.DecideCreateAcls([rule]), TestContext.Current.CancellationToken);
+
+        Assert.NotSame(before, views.Of(broker.Cluster.Image));
+    }
+}

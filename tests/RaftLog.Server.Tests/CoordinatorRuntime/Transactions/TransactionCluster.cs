@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using RaftLog.Coordination.Configs;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.Server.Tests.Security.Authorization;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+
+/// <summary>Real brokers with one transaction coordinator, asked as a patient client would: one after the other, until an answer is final.</summary>
+internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
+{
+    internal TestCluster Nodes => nodes;
+
+    internal static async Task<TransactionCluster> StartAsync(int brokers, int formatLevel = ClusterFeatures.FormatLevelMax)
+    {
+        var cluster = new TransactionCluster(new TestCluster(brokers) { FormatLevelMax = formatLevel });
+        await Task.WhenAll(Enumerable.Range(1, brokers).Select(cluster.StartBrokerAsync));
+        return cluster;
+    }
+
+    internal static ErrorCode ErrorIn(IWireMessage answer) => Answers.CodesIn(answer).FirstOrDefault(static error => error != ErrorCode.None);
+
+    internal Task StartBrokerAsync(int id) => nodes.StartAsync(id, static options =>
+    {
+        options.TopicDefaults["log.cleaner.backoff.ms"] = "100";
+        options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "1";
+        options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
+        options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
+    }).WaitAsync(TestCluster.Patience);
+
+    /// <summary>Creates a topic of one partition on these brokers.</summary>
+    internal async Task CreateAsync(string topic, params int[] brokers)
+    {
+        var request = AdminRequests.Create(
+            new CreateTopicsRequest.CreatableTopic { Name = topic, NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { BrokerIds = [.. brokers] }] });
+        await AskAsync<CreateTopicsResponse>(request, 7, static answer => ErrorIn(answer) is ErrorCode.None or ErrorCode.TopicAlreadyExists);
+    }
+
+    /// <summary>The broker that coordinates, or did a moment ago.</summary>
+    internal async Task<int> CoordinatorAsync() => (await AskAsync<FindCoordinatorResponse>(TransactionRequests.Find("any"), 4)).Coordinators[0].NodeId;
+
+    internal async Task<TResponse> AskAsync<TResponse>(IWireMessage request, short version, Func<TResponse, bool>? isFinal = null)
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        var clock = Stopwatch.StartNew();
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        while (true)
+        {
+            foreach (var broker in nodes.Brokers)
+            {
+                using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+                var answer = (TResponse)await client.AskAsync(TResponse.Api, request, version);
+                if (isFinal?.Invoke(answer) ?? !ErrorIn(answer).IsRetriable()) return answer;
+                Assert.True(clock.Elapsed < TestCluster.Patience, $"No final answer to {TResponse.Api}; the last was {ErrorIn(answer)}.");
+            }
+
+            await timer.WaitForNextTickAsync();
+        }
+    }
+
+    internal async Task<ErrorCode> ErrorAsync<TResponse>(IWireMessage request, short version) where TResponse : class, IKafkaMessage<TResponse> =>
+        ErrorIn(await AskAsync<TResponse>(request, version));
+
+    /// <summary>The values of a topic once no transaction is open in it; those that began an aborted transaction are in brackets.</summary>
+    internal async Task<string> SettledAsync(string topic)
+    {
+        var request = Batches.Fetch(topic, 0, 0);
+        request.IsolationLevel = 1;
+        var read = (await AskAsync<FetchResponse>(request, 10, static answer => answer.Only() is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 } row && row.LastStableOffset == row.HighWatermark)).Only();
+        var values = read.Values().Select((value, offset) => read.AbortedTransactions?.Exists(aborted => aborted.FirstOffset == offset) == true ? $"({value})" : value);
+
+        // A marker's value begins with its version, 0.
+        return string.Join(' ', values.Where(static value => value[0] != '\0'));
+    }
+
+    public ValueTask DisposeAsync() => nodes.DisposeAsync();
+}

@@ -1,0 +1,113 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Coordination.Transactions;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+using RaftLog.TestKit.Brokers;
+using static RaftLog.Server.Tests.CoordinatorRuntime.Transactions.TransactionRequests;
+
+namespace RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+
+/// <summary>Transactions among three brokers that die, are cut off, or are upgraded.</summary>
+public sealed class TransactionFailoverTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_commit_reaches_a_partition_that_was_away_although_its_coordinator_has_died(bool isV2)
+    {
+        await using var cluster = await TransactionCluster.StartAsync(3);
+        var producer = await RawProducer.StartAsync(cluster, isV2);
+        var coordinator = await cluster.CoordinatorAsync();
+        var away = After(coordinator);
+        await cluster.CreateAsync("alone", away);
+        await cluster.CreateAsync("everywhere", 1, 2, 3);
+        await producer.SendAsync("alone", "1");
+        await producer.SendAsync("everywhere", "1");
+
+        await cluster.Nodes.KillAsync(away);
+        await producer.EndAsync(commits: true);
+        Assert.Equal("1", await cluster.SettledAsync("everywhere"));
+        await producer.UntilAsync(TransactionStatus.PrepareCommit);
+        await cluster.Nodes.KillAsync(coordinator);
+        await cluster.StartBrokerAsync(away);
+
+        Assert.Equal("1", await cluster.SettledAsync("alone"));
+        await producer.SendAsync("everywhere", "2");
+        await producer.EndAsync(commits: false);
+        Assert.Equal("1 (2)", await cluster.SettledAsync("everywhere"));
+    }
+
+    [Fact]
+    public async Task A_commit_that_reached_no_majority_writes_no_marker_and_the_transaction_goes_on_elsewhere()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(3);
+        var producer = await RawProducer.StartAsync(cluster, isV2: true);
+        var coordinator = await cluster.CoordinatorAsync();
+        await cluster.CreateAsync("beside", coordinator);
+        await producer.SendAsync("beside", "1");
+        using var client = await RawClient.ConnectAsync(cluster.Nodes[coordinator].KafkaEndpoints[0]);
+
+        cluster.Nodes.Network.Isolate(coordinator, After(coordinator), After(After(coordinator)));
+        var refused = await client.AskAsync<EndTxnRequest, EndTxnResponse>(End(producer.Id, producer.Identity, commits: true), 5);
+        await producer.EndAsync(commits: false);
+        cluster.Nodes.Network.Heal();
+
+        Assert.True(refused.ErrorCode.IsRetriable());
+        Assert.Equal("(1)", await cluster.SettledAsync("beside"));
+    }
+
+    [Fact]
+    public async Task A_partition_asks_the_coordinator_for_the_first_batch_of_a_transaction_only()
+    {
+        await using var cluster = await TransactionCluster.StartAsync(3);
+        var producer = await RawProducer.StartAsync(cluster, isV2: true);
+        for (var broker = 1; broker <= 3; broker++) await cluster.CreateAsync($"on-{broker}", broker);
+        for (var broker = 1; broker <= 3; broker++) await producer.SendAsync($"on-{broker}", "first");
+        var calls = cluster.Nodes.Network.Calls[PeerCallKind.JoinTransactions];
+
+        for (var broker = 1; broker <= 3; broker++) await producer.SendAsync($"on-{broker}", "second");
+
+        Assert.Equal(calls, cluster.Nodes.Network.Calls[PeerCallKind.JoinTransactions]);
+    }
+
+    [Fact]
+    public async Task Transactions_are_refused_until_the_last_broker_is_upgraded_and_protocol_v2_waits_for_the_operator()
+    {
+        const ErrorCode Refused = ErrorCode.TransactionalIdAuthorizationFailed;
+        var upgrade = AdminRequests.Features((ClusterFeatures.TransactionVersion, 2));
+        await using var cluster = await TransactionCluster.StartAsync(3, ClusterFeatures.TransactionsLevel - 1);
+        await cluster.CreateAsync("t", 1, 2, 3);
+        cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
+        await RestartAsync(1);
+        await RestartAsync(2);
+
+        Assert.Equal(Refused, await cluster.ErrorAsync<FindCoordinatorResponse>(Find("tx"), 4));
+        Assert.Equal(Refused, await cluster.ErrorAsync<InitProducerIdResponse>(Init("tx"), 4));
+        Assert.Equal(Refused, await cluster.ErrorAsync<ProduceResponse>(Produce("tx", new(1, 0), "t", 0, "x"), 12));
+        Assert.Equal(ErrorCode.UnsupportedForMessageFormat, await cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(new(1, 0), "t"), 1));
+        Assert.EndsWith("First upgrade or unregister these brokers: 3.", (await cluster.AskAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage, StringComparison.Ordinal);
+        Assert.False(cluster.Nodes.Image(1).TryGetTopic(TopicNames.TransactionState, out _));
+
+        await RestartAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster.Nodes.Brokers.All(static broker => broker.Member.Metadata.Image.FormatLevel == ClusterFeatures.TransactionsLevel));
+        var producer = await RawProducer.StartAsync(cluster, isV2: false);
+        await producer.SendAsync("t", "1");
+        await producer.EndAsync(commits: true);
+
+        Assert.Equal("1", await cluster.SettledAsync("t"));
+        Assert.False(cluster.Nodes.Image(1).Features.ContainsKey(ClusterFeatures.TransactionVersion));
+        Assert.Equal(ErrorCode.None, await cluster.ErrorAsync<UpdateFeaturesResponse>(upgrade, 2));
+        await TestCluster.EventuallyAsync(() => cluster.Nodes.Image(1).Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2);
+
+        async Task RestartAsync(int broker)
+        {
+            await cluster.Nodes.StopAsync(broker);
+            await cluster.StartBrokerAsync(broker);
+        }
+    }
+
+    private static int After(int broker) => (broker % 3) + 1;
+}

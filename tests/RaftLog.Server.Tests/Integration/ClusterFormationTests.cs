@@ -1,0 +1,187 @@
+using RaftLog.Storage.Disks;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>Several brokers in one process find each other, or refuse to.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class ClusterFormationTests
+{
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public async Task Seeds_form_one_cluster_and_see_one_image(int seeds)
+    {
+        await using var cluster = await TestCluster.FormedAsync(seeds);
+
+        await cluster.ControllerAsync();
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Count == seeds));
+        Assert.Single(cluster.Brokers.Select(b => b.Member.Metadata.ClusterId).Distinct());
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.Brokers.Values.All(r => !r.IsFenced)));
+        Assert.Equal(Enumerable.Range(1, seeds), [.. cluster.Image(1).MetadataVoters]);
+        Assert.All(cluster.Brokers, b => Assert.Equal(seeds, b.Member.Metadata.Status.Configuration.Voters.Count));
+        Assert.Equal($"127.0.0.1:{19002}", $"{cluster.Image(1).Brokers[2].Peer?.Host}:{cluster.Image(1).Brokers[2].Peer?.Port}");
+    }
+
+    [Fact]
+    public async Task Without_one_seed_nothing_is_formed_and_it_is_said_who_is_missing()
+    {
+        await using var cluster = new TestCluster(seeds: 3);
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        var starts = new[] { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
+
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"));
+        Assert.All(starts, s => Assert.False(s.IsCompleted));
+
+        await giveUp.CancelAsync();
+        foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+        Assert.False(cluster.Log.Says("Persisted the bootstrap state"));
+    }
+
+    [Fact]
+    public async Task The_last_seed_completes_what_waited_for_it()
+    {
+        await using var cluster = new TestCluster(seeds: 3);
+        var first = cluster.StartAllAsync(1, 2);
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
+
+        await cluster.StartAsync(3);
+        await first;
+
+        Assert.Single(cluster.Brokers.Select(b => b.Member.Metadata.ClusterId).Distinct());
+    }
+
+    [Fact]
+    public async Task All_brokers_restarted_are_the_same_cluster_with_the_same_metadata()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var id = cluster[1].Member.Metadata.ClusterId;
+        await cluster[2].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+
+        await cluster.StartAllAsync(1, 2, 3);
+
+        Assert.All(cluster.Brokers, b => Assert.Equal(id, b.Member.Metadata.ClusterId));
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+    }
+
+    [Fact]
+    public async Task A_seed_restarted_alone_waits_for_a_majority_and_forms_nothing()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var id = cluster[1].Member.Metadata.ClusterId;
+        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+
+        var first = cluster.StartAsync(1);
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
+        Assert.False(first.IsCompleted);
+        await cluster.StartAsync(2);
+
+        Assert.Equal(id, (await first).Member.Metadata.ClusterId);
+    }
+
+    [Fact]
+    public async Task A_wiped_seed_comes_back_as_a_stranger_and_votes_once_it_is_taken_in_again()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
+        var id = cluster[1].Member.Metadata.ClusterId;
+        var before = cluster.Image(1).Brokers[3].NodeUuid;
+        await cluster.KillAsync(3);
+        cluster.Wipe(3);
+
+        await cluster.StartAsync(3);
+
+        Assert.Equal(id, cluster[3].Member.Metadata.ClusterId);
+        var after = cluster.Image(3).Brokers[3].NodeUuid;
+        Assert.NotEqual(before, after);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
+            b.Member.Metadata.Status.Configuration is { IsJoint: false } c && c.IsVoter(new(new(3), after)) && !c.IsMember(new(new(3), before))));
+        Assert.True(cluster.Log.Says("metadata quorum: removing 3"));
+        Assert.True(cluster.Log.Says("metadata quorum: 3 joining as learner"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("metadata quorum: 3 promoted to voter")); // said once it is done, which others see first
+    }
+
+    [Fact]
+    public async Task Two_wiped_seeds_of_three_never_form_a_new_cluster()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var id = cluster[3].Member.Metadata.ClusterId;
+        foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
+        cluster.Wipe(1);
+        cluster.Wipe(2);
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+        // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has no majority.
+        var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
+        starts.Add(cluster.StartAsync(3, giveUp));
+        await TestCluster.EventuallyAsync(() => cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3);
+
+        Assert.All(starts, s => Assert.False(s.IsCompleted));
+        await giveUp.CancelAsync();
+        foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+        Assert.All(cluster.Log.Lines.Where(l => l.Contains("Persisted the bootstrap state", StringComparison.Ordinal)), l => Assert.Contains(id, l, StringComparison.Ordinal));
+        Assert.Single(cluster.Log.Lines, l => l.Contains("Formed cluster", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_broker_of_another_cluster_is_refused_with_a_reason()
+    {
+        await using var other = await TestCluster.FormedAsync(3);
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(3);
+        await other.KillAsync(3);
+        MemoryDisk foreign = other.DiskOf(3);
+        cluster.Wipe(3, foreign);
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+        // It is complete in its own cluster, whose members it does not find here.
+        var start = cluster.StartAsync(3, giveUp);
+        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
+
+        Assert.False(start.IsCompleted);
+        Assert.DoesNotContain(cluster.Brokers, b => b.Member.Metadata.ClusterId == other[1].Member.Metadata.ClusterId);
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
+    }
+
+    [Fact]
+    public async Task A_cluster_id_that_is_insisted_on_and_wrong_refuses_to_join()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(3);
+        cluster.Wipe(3);
+
+        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(3, o => o.Cluster.Id = "AAAAAAAAAAAAAAAAAAAAAA"));
+
+        Assert.Contains("cluster.id is AAAAAAAAAAAAAAAAAAAAAA", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_member_that_is_started_without_its_seeds_is_told_so()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(2);
+
+        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear()));
+
+        Assert.Contains("belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_broker_that_is_alone_is_its_own_cluster_and_stays_it()
+    {
+        await using var cluster = new TestCluster(seeds: 0);
+        var id = (await cluster.StartAsync(1)).Member.Metadata.ClusterId;
+        await cluster.StopAsync(1);
+
+        var again = await cluster.StartAsync(1);
+
+        Assert.Equal(id, again.Member.Metadata.ClusterId);
+        Assert.True(again.Member.Metadata.IsController);
+        Assert.False(again.Member.Metadata.Image.Brokers[1].IsFenced);
+        Assert.Null(again.Member.Metadata.Image.Brokers[1].Peer);
+        Assert.Empty(cluster.Network.Calls);
+    }
+}

@@ -1,0 +1,300 @@
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>What a formed cluster does when brokers come, go, and ask for decisions.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class ClusterMembershipTests
+{
+    [Fact]
+    public async Task A_killed_controller_has_a_successor_and_decisions_go_on()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var before = await cluster.ControllerAsync();
+        await cluster.KillAsync(before);
+
+        var other = cluster.Brokers.First();
+        var created = await other.Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+
+        Assert.Equal(ErrorCode.None, created["orders"].Error);
+        Assert.NotEqual(before, await cluster.ControllerAsync());
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+    }
+
+    [Fact]
+    public async Task A_request_that_cannot_be_decided_fails_and_the_controller_goes_on()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        var controller = await cluster.ControllerAsync();
+        var metadata = cluster[controller].Member.Metadata;
+
+        var failure = await Assert.ThrowsAsync<MetadataUnavailableException>(() => metadata.DecideAsync<int>(
+            static _ => throw new FormatException("a slip"), TestContext.Current.CancellationToken));
+
+        Assert.Equal(ErrorCode.UnknownServerError, failure.Error);
+        Assert.True(cluster.Log.Says("a slip"));
+        Assert.Equal(ErrorCode.None, (await metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken))["orders"].Error);
+        Assert.True(metadata.IsController);
+    }
+
+    [Fact]
+    public async Task Any_broker_gets_producer_ids_that_nobody_else_has()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+
+        var ids = new HashSet<long>();
+        foreach (var broker in cluster.Brokers)
+        {
+            var (id, error) = await broker.Member.Metadata.NextProducerIdAsync(TestContext.Current.CancellationToken);
+            Assert.Equal(ErrorCode.None, error);
+            Assert.True(ids.Add(id));
+        }
+    }
+
+    [Fact]
+    public async Task Who_asked_for_a_topic_sees_it_when_the_answer_is_there_wherever_it_asked()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        foreach (var broker in cluster.Brokers)
+        {
+            var name = $"topic-{broker.Member.Metadata.SelfId}";
+            var created = await broker.Member.Metadata.AutoCreateAsync([name, name], TestContext.Current.CancellationToken);
+
+            Assert.Equal(ErrorCode.None, created[name].Error);
+            Assert.Equal(created[name].TopicId, broker.Member.Metadata.Image.TopicsByName[name].Id);
+        }
+    }
+
+    [Fact]
+    public async Task A_coordinators_topic_waits_for_as_many_brokers_as_it_is_to_have_replicas()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+
+        var created = await cluster[2].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+
+        Assert.Equal(ErrorCode.None, created.Error);
+        Assert.Equal(3, created.ReplicationFactor);
+    }
+
+    [Fact]
+    public async Task Partitions_open_on_their_replicas_and_the_image_learns_who_leads_them()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+
+        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Node.Host.Partitions.Any()));
+
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
+        var led = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions;
+        Assert.All(led, p => Assert.True(cluster[p.Leader.Value].Node.Host.TryGet(new TopicPartition("__consumer_offsets", p.Index), out var replica)
+            && replica.Status.IsLeader && replica.Status.LeaderEpoch >= p.LeaderEpoch));
+    }
+
+    [Fact]
+    public async Task A_silent_broker_is_fenced_and_in_use_again_when_it_is_heard()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var controller = await cluster.ControllerAsync();
+        var silent = controller == 3 ? 2 : 3;
+        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => !b.IsFenced));
+
+        cluster.Network.Isolate(silent, [.. new[] { 1, 2, 3 }.Where(n => n != silent)]);
+        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.All(b => b.IsFenced == (b.Id.Value == silent)));
+
+        cluster.Network.Heal();
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => !b.Member.Metadata.Image.Brokers[silent].IsFenced));
+    }
+
+    [Fact]
+    public async Task A_broker_that_stops_is_fenced_at_once_and_hands_over_what_it_controls()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var controller = await cluster.ControllerAsync();
+        await TestCluster.EventuallyAsync(() => cluster.Image(controller).Brokers.Values.Count(b => !b.IsFenced) == 3);
+
+        await cluster.StopAsync(controller);
+
+        Assert.True(cluster.Log.Says($"Broker {controller} is fenced: it is stopping"));
+        var successor = await cluster.ControllerAsync();
+        Assert.NotEqual(controller, successor);
+        await TestCluster.EventuallyAsync(() => cluster.Image(successor).Brokers[controller].IsFenced);
+
+        await cluster.StartAsync(controller);
+        await TestCluster.EventuallyAsync(() => !cluster.Image(controller).Brokers[controller].IsFenced);
+    }
+
+    [Fact]
+    public async Task A_broker_that_is_no_seed_joins_as_a_learner()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+
+        var joined = await cluster.StartAsync(7);
+
+        Assert.Equal(cluster[1].Member.Metadata.ClusterId, joined.Member.Metadata.ClusterId);
+        Assert.Equal(4, joined.Member.Metadata.Image.Brokers.Count);
+        await TestCluster.EventuallyAsync(() => !joined.Member.Metadata.Image.Brokers[7].IsFenced);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Status.Configuration.Learners.Any(l => l.Node.Value == 7)));
+        Assert.Equal(3, joined.Member.Metadata.Status.Configuration.Voters.Count);
+        var created = await joined.Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        Assert.Equal(ErrorCode.None, created["orders"].Error);
+    }
+
+    [Fact]
+    public async Task A_broker_that_left_while_others_still_spoke_of_it_is_no_peer_for_long()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        var peers = cluster[1].Node.Peers!;
+        var gone = cluster.Image(1).Brokers[2] with { Id = new NodeId(9), Peer = new PeerEndpoint("gone.test", 9) };
+
+        peers.AddDiscovered([gone]);
+
+        await TestCluster.EventuallyAsync(() => !peers.Others.Contains(gone.Id));
+        Assert.Equal([2, 3], peers.Others.Select(static peer => peer.Value).Order());
+    }
+
+    [Fact]
+    public async Task An_upgrade_one_by_one_raises_the_format_level_with_the_last_broker()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
+        cluster.FormatLevelMax = 2;
+        for (var id = 1; id <= 3; id++)
+        {
+            Assert.All(cluster.Brokers, static b => Assert.Equal(1, b.Member.Metadata.Image.FormatLevel));
+            await cluster.StopAsync(id);
+            await cluster.StartAsync(id);
+        }
+
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2));
+        cluster.FormatLevelMax = 1;
+        await cluster.StopAsync(2);
+        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2));
+        Assert.Contains("this cluster is at 2", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_live_brokers_number_is_refused_to_another_one()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
+
+        // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its own.
+        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
+
+        Assert.Contains("Broker 3 is already running elsewhere", refusal.Message, StringComparison.Ordinal);
+        Assert.False(cluster.Image(1).Brokers[3].IsFenced);
+    }
+
+    [Fact]
+    public async Task A_call_reaches_the_controller_from_anywhere_and_nobody_else_answers_it()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        var controller = await cluster.ControllerAsync();
+        foreach (var broker in cluster.Brokers)
+        {
+            var id = (byte)broker.Member.Metadata.SelfId.Value;
+            broker.Node.Calls.RegisterController((PeerCallKind)200, (from, request, _) =>
+                ValueTask.FromResult<ReadOnlyMemory<byte>>(new[] { id, (byte)from.Node.Value, request.Span[0] }));
+        }
+
+        foreach (var broker in cluster.Brokers)
+        {
+            var answer = await broker.Member.Metadata.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+            Assert.Equal([(byte)controller, (byte)broker.Member.Metadata.SelfId.Value, 42], answer.Bytes.ToArray());
+            Assert.False(answer.IsRetried);
+        }
+    }
+
+    [Fact]
+    public async Task Who_asks_the_controller_learns_that_the_question_was_repeated()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        var controller = await cluster.ControllerAsync();
+        var times = 0;
+        cluster[controller].Node.Calls.RegisterController((PeerCallKind)200, (_, request, _) =>
+            Interlocked.Increment(ref times) == 1 ? throw new IOException("The answer is lost.") : ValueTask.FromResult(request));
+        var other = cluster[controller == 1 ? 2 : 1].Member.Metadata;
+
+        var answer = await other.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+
+        Assert.Equal((true, 2), (answer.IsRetried, times));
+    }
+
+    [Fact]
+    public async Task Without_a_majority_a_call_is_given_up_with_an_error_clients_retry()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.ControllerAsync();
+        await cluster.KillAsync(2);
+        await cluster.KillAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Controller.IsNone);
+        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+        var call = cluster[1].Member.Metadata.AutoCreateAsync(["orders"], giveUp.Token);
+
+        Assert.False(call.IsCompleted);
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
+    [Fact]
+    public async Task A_partition_moves_to_a_broker_that_joined_and_leaves_nothing_behind()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await cluster.StartAsync(7);
+        await cluster[7].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        var from = cluster.Image(1).TopicsByName["orders"].Partitions[0].Assignment[0].Node.Value;
+        var to = from == 7 ? 1 : 7;
+        var controller = await cluster.ControllerAsync();
+
+        var moved = await cluster[controller].Member.Metadata.DecideAsync(
+            m => m.DecideReassign([new("orders", 0, [to])], allowReplicationFactorChange: false), TestContext.Current.CancellationToken);
+
+        Assert.Equal(ErrorCode.None, moved[0].Error);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
+            b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0] is { HasTarget: false } p && p.Assignment[0].Node.Value == to && p.Leader.Value == to));
+        var name = new TopicPartition("orders", 0);
+        await TestCluster.EventuallyAsync(() => !cluster[from].Node.Host.TryGet(name, out _));
+        Assert.True(cluster[to].Node.Host.TryGet(name, out var there) && there.Status.IsLeader);
+    }
+
+    [Fact]
+    public async Task A_broker_that_stops_leads_nothing_any_more_when_it_has_left()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
+        var leaving = cluster.Image(1).TopicsByName["__consumer_offsets"].Partitions[0].Leader.Value;
+        var partitions = cluster[leaving].Node.Host.Partitions.ToList();
+        Assert.Contains(partitions, p => p.Status.IsLeader);
+
+        await cluster[leaving].Member.LeaveAsync(TestCluster.Patience);
+
+        Assert.DoesNotContain(partitions, p => p.Status.IsLeader);
+        Assert.False(cluster[leaving].Member.Metadata.IsController);
+    }
+
+    [Fact]
+    public async Task A_deleted_topic_is_forgotten_once_every_broker_has_applied_it()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        var controller = await cluster.ControllerAsync();
+        var away = controller == 3 ? 2 : 3;
+        await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey("orders")));
+        await cluster.KillAsync(away);
+        controller = await cluster.ControllerAsync();
+
+        await cluster[controller].Member.Metadata.DecideAsync(m => m.DecideDeleteTopics([new("orders", Guid.Empty)]), TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => cluster.Image(controller).DeletedTopics.Values.Single().AwaitedBrokers is [var one] && one == away);
+        await cluster.StartAsync(away);
+
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.DeletedTopics.IsEmpty));
+        Assert.DoesNotContain(cluster[away].Node.Host.ListReplicas(), r => r != RaftGroupId.ClusterMetadata);
+    }
+}

@@ -1,0 +1,179 @@
+using System.Globalization;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>Coordinators of groups among several brokers: what a lost leadership takes along, and what a scrape shows of other brokers' partitions.</summary>
+public sealed class GroupCoordinatorTests
+{
+    private const string Group = "g";
+    private const short CommitVersion = 8;
+    private const short FetchVersion = 8;
+
+    [Fact]
+    public async Task A_commit_that_reached_no_majority_is_refused_and_forgotten_with_the_leadership()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.CreateAsync("orders", 1);
+        await CommitAtCoordinatorAsync(cluster, 1);
+        var before = await CoordinatorAsync(cluster);
+
+        cluster.Network.Isolate(before, [.. Others(before)]);
+        var refused = CommitAsync(cluster[before], 2);
+        Assert.Equal((ErrorCode.None, 1), await FetchAtCoordinatorAsync(cluster, except: before));
+        await CommitAtCoordinatorAsync(cluster, 3, except: before);
+        cluster.Network.Heal();
+
+        Assert.NotEqual(ErrorCode.None, await refused.WaitAsync(TestCluster.Patience, TestContext.Current.CancellationToken));
+        await TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator);
+        Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
+    }
+
+    [Fact]
+    public async Task A_coordinator_that_reaches_nobody_tells_no_offsets_though_it_still_believes_to_lead()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.CreateAsync("orders", 1);
+        await CommitAtCoordinatorAsync(cluster, 1);
+        var before = await CoordinatorAsync(cluster);
+        using var client = await RawClient.ConnectAsync(cluster[before].KafkaEndpoints[0]);
+
+        // It gives up leading an election timeout after this, and is asked long before.
+        cluster.Network.Isolate(before, [.. Others(before)]);
+
+        Assert.Equal(ErrorCode.NotCoordinator, (await FetchAsync(client)).Error);
+    }
+
+    [Fact]
+    public async Task The_next_coordinator_has_everything_that_was_committed_and_the_one_before_loads_it_again()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.CreateAsync("orders", 1);
+        for (var round = 1; round <= 3; round++)
+        {
+            Assert.Equal(round == 1 ? -1 : (round - 1) * 10, (await FetchAtCoordinatorAsync(cluster)).Position);
+            for (var i = 1; i <= 10; i++) await CommitAtCoordinatorAsync(cluster, ((round - 1) * 10) + i);
+
+            var coordinator = await CoordinatorAsync(cluster);
+            await cluster.KillAsync(coordinator);
+            Assert.Equal((ErrorCode.None, round * 10), await FetchAtCoordinatorAsync(cluster, except: coordinator));
+            await cluster.StartAsync(coordinator);
+        }
+    }
+
+    [Fact]
+    public async Task Lag_is_shown_for_every_partition_by_the_coordinator_whoever_leads_it()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        for (var i = 0; i < 6; i++) await cluster.CreateAsync(Name(i), (i % 3) + 1);
+        var coordinator = await CoordinatorAsync(cluster);
+        for (var i = 0; i < 6; i++)
+        {
+            await ProduceAsync(cluster, Name(i), records: 10);
+            Assert.Equal(ErrorCode.None, await CommitAsync(cluster[coordinator], i, Name(i)));
+        }
+
+        var series = new Dictionary<string, string>();
+        await TestCluster.EventuallyAsync(async () => (series = await LagsAsync(cluster[coordinator])).Count == 6);
+        for (var i = 0; i < 6; i++)
+            Assert.Equal((10 - i).ToString(CultureInfo.InvariantCulture), series[$"raftlog_group_lag{{group=\"{Group}\",topic=\"{Name(i)}\",partition=\"0\"}}"]);
+        foreach (var other in Others(coordinator)) Assert.Empty(await LagsAsync(cluster[other]));
+
+        // Each broker leads two. What can be asked is shown; a busy broker may miss one scrape.
+        cluster.Network.Isolate(Others(coordinator)[0], coordinator);
+        await TestCluster.EventuallyAsync(async () => (await LagsAsync(cluster[coordinator])).Count >= 4);
+    }
+
+    private static string Name(int number) => $"topic-{number}";
+
+    private static int[] Others(int node) => [.. new[] { 1, 2, 3 }.Where(other => other != node)];
+
+    /// <summary>Who coordinates the group, once it says so itself and has loaded it.</summary>
+    private static async Task<int> CoordinatorAsync(TestCluster cluster, int except = 0)
+    {
+        var coordinator = 0;
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
+            {
+                var answer = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+                var node = answer.Coordinators[0] is { ErrorCode: ErrorCode.None } row ? row.NodeId : 0;
+                if (node == 0 || node == except) continue;
+                if (!cluster.Brokers.Any(b => b.Member.Metadata.SelfId.Value == node)) continue;
+                if ((await FetchAsync(cluster[node])).Error != ErrorCode.None) continue;
+                coordinator = node;
+                return true;
+            }
+
+            return false;
+        });
+        return coordinator;
+    }
+
+    private static async Task CommitAtCoordinatorAsync(TestCluster cluster, long position, int except = 0) =>
+        Assert.Equal(ErrorCode.None, await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except));
+
+    private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(TestCluster cluster, int except = 0) =>
+        AskCoordinatorAsync(cluster, FetchAsync, static answer => answer.Error, except);
+
+    /// <summary>As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.</summary>
+    private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
+        TestCluster cluster, Func<BrokerServer, Task<TAnswer>> askAsync, Func<TAnswer, ErrorCode> errorOf, int except = 0)
+    {
+        while (true)
+        {
+            var answer = await askAsync(cluster[await CoordinatorAsync(cluster, except)]);
+            if (errorOf(answer) is not (ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable)) return answer;
+        }
+    }
+
+    private static async Task<TResponse> AskAsync<TRequest, TResponse>(BrokerServer broker, TRequest request, short version)
+        where TRequest : class, IKafkaMessage<TRequest>
+        where TResponse : class, IKafkaMessage<TResponse>
+    {
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        return await client.AskAsync<TRequest, TResponse>(request, version);
+    }
+
+    private static async Task<ErrorCode> CommitAsync(BrokerServer broker, long position, string topic = "orders")
+    {
+        var answer = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(broker, new OffsetCommitRequest
+        {
+            GroupId = Group,
+            GenerationIdOrMemberEpoch = -1,
+            Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
+        }, CommitVersion);
+        return answer.Topics[0].Partitions[0].ErrorCode;
+    }
+
+    private static async Task<(ErrorCode Error, long Position)> FetchAsync(BrokerServer broker)
+    {
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
+        return await FetchAsync(client);
+    }
+
+    private static async Task<(ErrorCode Error, long Position)> FetchAsync(RawClient client)
+    {
+        var answer = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+            new OffsetFetchRequest { Groups = [new() { GroupId = Group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }] }, FetchVersion);
+        return answer.Groups[0] is { ErrorCode: ErrorCode.None } row ? (ErrorCode.None, row.Topics[0].Partitions[0].CommittedOffset) : (answer.Groups[0].ErrorCode, -1);
+    }
+
+    private static async Task ProduceAsync(TestCluster cluster, string topic, int records)
+    {
+        var leader = cluster[cluster.Image(1).TopicsByName[topic].Partitions[0].Leader.Value];
+        using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
+        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce(topic, 0, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
+        Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
+    }
+
+    private static async Task<Dictionary<string, string>> LagsAsync(BrokerServer broker)
+    {
+        var (_, text) = await HealthTests.GetAsync(broker, "/metrics");
+        return text.Split('\n').Where(static line => line.StartsWith("raftlog_group_lag{", StringComparison.Ordinal))
+            .ToDictionary(static line => line[..line.LastIndexOf(' ')], static line => line[(line.LastIndexOf(' ') + 1)..]);
+    }
+}

@@ -1,0 +1,85 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Cluster.Health;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>A broker that was alone becomes one of three.</summary>
+public sealed class GrowthTests
+{
+    private const string Offsets = "__consumer_offsets";
+
+    [Fact]
+    public async Task A_broker_that_was_alone_shares_its_metadata_and_groups_with_the_seeds_that_join_it()
+    {
+        await using var cluster = new TestCluster(seeds: 3);
+        var alone = await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
+        await alone.Member.Metadata.CreateInternalTopicAsync(Offsets, TestContext.Current.CancellationToken);
+        await cluster.StopAsync(1);
+
+        await cluster.StartAllAsync(1, 2, 3);
+
+        await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Count == 0);
+        Assert.Equal(3, cluster[1].Member.Metadata.Status.Configuration.Voters.Count);
+        await TestCluster.EventuallyAsync(() => cluster.Image(2).TopicsByName[Offsets].Partitions.All(p => !p.HasTarget && p.State.InSync.Length == 3));
+        await cluster.KillAsync(1);
+        var controller = await cluster.ControllerAsync();
+        var created = await cluster[controller].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        Assert.Equal(ErrorCode.None, created["orders"].Error);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.Any(b =>
+            b.Node.Host.TryGet(new TopicPartition(Offsets, 0), out var replica) && replica.Status.IsLeader));
+    }
+
+    [Fact]
+    public async Task A_seed_finds_a_controller_that_is_none_and_came_while_it_was_away()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.KillAsync(3);
+        var newcomer = await cluster.StartAsync(4);
+        using var client = await RawClient.ConnectAsync(newcomer.KafkaEndpoints[0]);
+        var added = await client.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+            new AddRaftVoterRequest { VoterId = 4, VoterDirectoryId = newcomer.Node.Identity.NodeUuid, TimeoutMs = 30_000 }, 0);
+        var removed = await client.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            new RemoveRaftVoterRequest { VoterId = 1, VoterDirectoryId = cluster[1].Node.Identity.NodeUuid }, 0);
+        Assert.Equal((ErrorCode.None, ErrorCode.None), (added.ErrorCode, removed.ErrorCode));
+
+        // Of the voters 2, 3 and 4 only the newcomer is left. It needs the vote of 3, whose metadata do not have it.
+        await cluster.KillAsync(2);
+        await cluster.StartAllAsync(3);
+
+        Assert.Equal(4, await cluster.ControllerAsync());
+    }
+
+    [Fact]
+    public async Task Removing_a_live_voter_is_rejected_while_another_is_down()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.StopAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced));
+        using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
+
+        var removed = await client.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid }, 0);
+
+        Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
+        Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
+        await cluster.CreateAsync("orders", 1, 2);
+    }
+
+    [Fact]
+    public async Task A_seed_that_does_not_come_leaves_the_vote_where_it_depends_on_nobody()
+    {
+        await using var cluster = new TestCluster(seeds: 3);
+        await cluster.StartAsync(1, static options => options.Cluster.Seeds.Clear());
+        await cluster.StopAsync(1);
+        await cluster.StartAllAsync(1, 2);
+        await TestCluster.EventuallyAsync(() => cluster[1].Member.Metadata.Status.Configuration.Learners.Count == 1);
+
+        await cluster.KillAsync(2);
+
+        var created = await cluster[1].Member.Metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken);
+        Assert.Equal(ErrorCode.None, created["orders"].Error);
+    }
+}

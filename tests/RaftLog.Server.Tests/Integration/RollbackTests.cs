@@ -1,0 +1,81 @@
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>Partitions that leave a broker and come back to it, as when an operator takes a reassignment back.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class RollbackTests
+{
+    private const int Joined = 7;
+
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    [Fact]
+    public async Task A_broker_that_gets_a_partition_back_does_not_lead_it_without_its_records()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster.StartAsync(Joined);
+        await cluster[1].Member.Metadata.AutoCreateAsync([Orders.Topic], TestContext.Current.CancellationToken);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.ContainsKey(Orders.Topic)));
+        var first = cluster.Image(1).TopicsByName[Orders.Topic].Partitions[0].Assignment[0].Node.Value;
+        var second = first == Joined ? 1 : Joined;
+        await TestCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out var created) && created.Status.IsLeader);
+        await ProduceAsync(cluster[first], records: 5);
+        await MoveAsync(cluster, Orders, second);
+        await TestCluster.EventuallyAsync(() => IsAt(cluster, first, Orders, second));
+        await TestCluster.EventuallyAsync(() => !cluster[first].Node.Host.TryGet(Orders, out _));
+
+        await cluster.KillAsync(second);
+        await MoveAsync(cluster, Orders, first);
+        await TestCluster.EventuallyAsync(() => cluster[first].Node.Host.TryGet(Orders, out _));
+        await cluster.StartAsync(second);
+
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsAt(cluster, b.Member.Metadata.SelfId.Value, Orders, first)));
+        Assert.True(cluster[first].Node.Host.TryGet(Orders, out var partition));
+        Assert.Equal((true, 5), (partition.Status.IsLeader, partition.Status.HighWatermark.Value));
+    }
+
+    [Fact]
+    public async Task What_was_moved_away_while_its_broker_was_down_goes_when_that_is_back_and_stays_gone()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
+        await cluster.EverywhereAsync("__consumer_offsets", static p => !p.Leader.IsNone && p.State.InSync.Length == 3);
+        await cluster.StartAsync(Joined);
+        await cluster.KillAsync(3);
+        var moved = new TopicPartition("__consumer_offsets", 0);
+        await MoveAsync(cluster, moved, 1, 2, Joined);
+        await TestCluster.EventuallyAsync(() => IsAt(cluster, 1, moved, 1, 2, Joined));
+
+        for (var run = 0; run < 2; run++)
+        {
+            await cluster.StartAsync(3);
+            await TestCluster.EventuallyAsync(() => !cluster[3].Node.Host.TryGet(moved, out _) && cluster[3].Node.Host.ListLeftovers().Count == 0);
+            Assert.True(cluster[3].Node.Host.TryGet(new TopicPartition("__consumer_offsets", 1), out _));
+            Assert.Equal(1, cluster.Log.Lines.Count(l => l.Contains("__consumer_offsets-0 was reassigned", StringComparison.Ordinal)));
+            await cluster.KillAsync(3);
+        }
+    }
+
+    private static bool IsAt(TestCluster cluster, int observer, TopicPartition name, params int[] brokers) =>
+        cluster.Image(observer).TopicsByName[name.Topic].Partitions[name.Partition] is { HasTarget: false } partition
+        && partition.Assignment.Select(static r => r.Node.Value).SequenceEqual(brokers)
+        && brokers.Contains(partition.Leader.Value);
+
+    private static async Task MoveAsync(TestCluster cluster, TopicPartition name, params int[] brokers)
+    {
+        var moved = await cluster.DecideAsync(m => m.DecideReassign([new(name.Topic, name.Partition, [.. brokers])], allowReplicationFactorChange: false));
+        Assert.Equal(ErrorCode.None, moved[0].Error);
+    }
+
+    private static async Task ProduceAsync(BrokerServer leader, int records)
+    {
+        using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
+        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(
+            Batches.Produce(Orders.Topic, Orders.Partition, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
+        Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
+    }
+}

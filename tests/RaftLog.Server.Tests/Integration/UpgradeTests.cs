@@ -1,0 +1,76 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Replication.Partitions;
+using RaftLog.Server.Tests.CoordinatorRuntime.Groups;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>A cluster that was formed without transactions and compaction gets them, one broker at a time.</summary>
+public sealed class UpgradeTests : IAsyncDisposable
+{
+    private static readonly int[] Ids = [1, 2, 3];
+
+    private readonly TransactionCluster _cluster = new(new TestCluster(Ids.Length) { FormatLevelMax = ClusterFeatures.TransactionsLevel - 1 });
+
+    [Fact]
+    public async Task Transactions_and_compaction_begin_with_the_last_broker_and_protocol_v2_with_its_feature()
+    {
+        await Task.WhenAll(Ids.Select(_cluster.StartBrokerAsync));
+        var client = await OffsetProducer.StartAsync(_cluster);
+        await client.CommitAsync(7, "early");
+
+        // More than the segment of a compacted internal topic, and far less than this one's segment.bytes.
+        for (var i = 0; i < 22; i++) await client.CommitAsync(1, records: 50);
+        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.Says("__consumer_offsets is not compacted"));
+
+        _cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
+        foreach (var id in Ids)
+        {
+            Assert.Equal([ErrorCode.TransactionalIdAuthorizationFailed], await client.TrySendAsync(99));
+            Assert.Equal(ErrorCode.InvalidUpdateVersion, await UpgradeFeatureAsync());
+            await EveryReplicaAsync(static replica => replica.SizeInBytes > 4 << 20 && replica.Settings.Compaction is null);
+            await _cluster.Nodes.StopAsync(id);
+            await _cluster.StartBrokerAsync(id);
+        }
+
+        await EveryReplicaAsync(static replica => replica.Settings.Compaction?.DeleteRetentionMs == 300_000);
+        await client.InitAsync();
+        await client.SendAsync(2);
+        Assert.DoesNotContain(_cluster.Nodes.Brokers, HasProtocolV2);
+
+        // A transaction that began before the feature ends as it began.
+        Assert.Equal(ErrorCode.None, await UpgradeFeatureAsync());
+        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(HasProtocolV2));
+        await client.EndAsync(commits: true);
+        Assert.Equal(2, await client.StablePositionAsync());
+
+        client.Version = 5;
+        await client.SendAsync(3);
+        await EveryReplicaAsync(static replica => replica.SizeInBytes < 2 << 20);
+        await _cluster.Nodes.KillAsync(Ids.MaxBy(id => OffsetsOn(_cluster.Nodes[id])?.Status.IsLeader));
+        Assert.True(await client.IsUnstableAsync());
+        await client.EndAsync(commits: true);
+        Assert.Equal((3, 7), (await client.StablePositionAsync(), await client.StablePositionAsync("early")));
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    private static bool HasProtocolV2(BrokerServer broker) => broker.Member.Metadata.Image.Features.GetValueOrDefault(ClusterFeatures.TransactionVersion) == 2;
+
+    private static Partition? OffsetsOn(BrokerServer broker) =>
+        broker.Node.Host.TryGet(new TopicPartition(TopicNames.ConsumerOffsets, 0), out var partition) ? partition : null;
+
+    private Task EveryReplicaAsync(Func<Partition, bool> holds) =>
+        TestCluster.EventuallyAsync(() => _cluster.Nodes.Brokers.All(broker => OffsetsOn(broker) is { } replica && holds(replica)));
+
+    private Task<ErrorCode> UpgradeFeatureAsync()
+    {
+        var request = new UpdateFeaturesRequest { FeatureUpdates = [new() { Feature = ClusterFeatures.TransactionVersion, MaxVersionLevel = 2 }] };
+        return _cluster.ErrorAsync<UpdateFeaturesResponse>(request, 2);
+    }
+}

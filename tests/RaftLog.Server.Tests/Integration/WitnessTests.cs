@@ -1,0 +1,165 @@
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Integration;
+
+/// <summary>Two replicas and a witness: any one broker may be lost, and clients see two replicas.</summary>
+[Slow(SlowBecause.RealTime)]
+public sealed class WitnessTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Two_replicas_go_on_without_any_one_broker_and_it_is_whole_again_when_it_comes_back_empty(int lost)
+    {
+        await using var cluster = await TestCluster.FormedAsync(3);
+        await CreateAsync(cluster, "orders", [1, 2]);
+        await ProduceAsync(cluster, "orders", "before");
+
+        await cluster.KillAsync(lost);
+        cluster.Wipe(lost);
+        await ProduceAsync(cluster, "orders", "meanwhile");
+        await cluster.StartAsync(lost);
+
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        await cluster.KillAsync(lost == 1 ? 2 : 1);
+        await ProduceAsync(cluster, "orders", "after");
+        Assert.Equal(["before", "meanwhile", "after"], (await ReadAsync(cluster, "orders")).Distinct());
+    }
+
+    [Fact]
+    public async Task Clients_see_the_two_replicas_and_no_witness()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
+        await CreateAsync(cluster, "orders", [1, 2]);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
+
+        var metadata = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 9);
+        var described = await client.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
+            new DescribeTopicPartitionsRequest { Topics = [new() { Name = "orders" }], ResponsePartitionLimit = 10 }, 0);
+        var folders = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
+
+        var partition = Assert.Single(Assert.Single(metadata.Topics).Partitions);
+        Assert.Equal([1, 2], partition.ReplicaNodes);
+        Assert.Equal([1, 2], partition.IsrNodes);
+        Assert.Empty(partition.OfflineReplicas);
+        Assert.Equal([1, 2], Assert.Single(Assert.Single(described.Topics).Partitions).ReplicaNodes);
+        Assert.DoesNotContain(Assert.Single(folders.Results).Topics, static topic => topic.Name == "orders");
+        Assert.NotEmpty(cluster[3].Node.Host.WitnessedPartitions);
+    }
+
+    [Fact]
+    public async Task A_witness_comes_with_the_third_broker_and_changes_its_place_with_a_copy()
+    {
+        await using var cluster = await TestCluster.FormedAsync(2);
+        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+        var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+            new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 2, Assignments = [], Configs = [] }] }, 7);
+        Assert.Equal(ErrorCode.None, Assert.Single(created.Topics).ErrorCode);
+        Assert.Contains("no other broker is available to host its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.True(cluster.Log.Says("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
+
+        await cluster.StartAsync(3);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+        Assert.Single(cluster[3].Node.Host.WitnessedPartitions);
+
+        var moved = await client.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+            new AlterPartitionReassignmentsRequest
+            {
+                TimeoutMs = 30_000,
+                Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, Replicas = [3, 1] }] }],
+            },
+            0);
+        Assert.Equal(ErrorCode.None, Assert.Single(Assert.Single(moved.Responses).Partitions).ErrorCode);
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")
+            && b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].Replicas.SequenceEqual([new NodeId(3), new NodeId(1)])));
+        await TestCluster.EventuallyAsync(() => cluster[2].Node.Host.WitnessedPartitions.Any() && !cluster[3].Node.Host.WitnessedPartitions.Any());
+        await TestCluster.EventuallyAsync(() => !cluster[2].Node.Host.Partitions.Any() && cluster[3].Node.Host.Partitions.Any());
+
+        // Each broker opens again what it had.
+        await cluster.KillAsync(2);
+        await cluster.StartAsync(2);
+        Assert.Single(cluster[2].Node.Host.WitnessedPartitions);
+        Assert.Empty(cluster[2].Node.Host.Partitions);
+    }
+
+    [Fact]
+    public async Task Partitions_of_an_earlier_release_get_their_witnesses_once_every_broker_is_upgraded()
+    {
+        await using var cluster = await TestCluster.FormedAsync(3, formatLevelMax: 1);
+        await CreateAsync(cluster, "orders", [1, 2]);
+        cluster.FormatLevelMax = ClusterFeatures.WitnessLevel;
+        for (var id = 1; id <= 3; id++)
+        {
+            Assert.All(cluster.Brokers, static b => Assert.True(b.Member.Metadata.Image.TopicsByName["orders"].Partitions[0].LacksWitness));
+            await cluster.StopAsync(id);
+            await cluster.StartAsync(id);
+        }
+
+        await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
+    }
+
+    private static async Task CreateAsync(TestCluster cluster, string name, int[] replicas)
+    {
+        using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
+        var topic = new CreateTopicsRequest.CreatableTopic
+        {
+            Name = name,
+            NumPartitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new() { PartitionIndex = 0, BrokerIds = [.. replicas] }],
+        };
+        var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] }, 7);
+        Assert.Equal((ErrorCode.None, null), (Assert.Single(created.Topics).ErrorCode, created.Topics[0].ErrorMessage));
+        await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
+    }
+
+    /// <summary>All replicas vote and keep up, the witness votes, and nothing is under way.</summary>
+    private static bool IsWhole(MetadataImage image, string name)
+    {
+        if (!image.TryGetTopic(name, out var topic)) return false;
+        var partition = topic.Partitions[0];
+        return !partition.HasTarget && !partition.LacksWitness && partition.State.IsReported && partition.HasExactVoters(partition.Assignment)
+            && partition.State.InSync.Length == partition.Replicas.Length
+            && partition.Assignment.All(image.IsReplicaLive);
+    }
+
+    /// <summary>Writes until it is acknowledged by all, so perhaps more than once.</summary>
+    private static async Task ProduceAsync(TestCluster cluster, string topic, string value)
+    {
+        while (true)
+        {
+            using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
+            if ((await client.ProduceAsync(topic, Batches.Of(value))).ErrorCode == ErrorCode.None) return;
+        }
+    }
+
+    private static async Task<List<string>> ReadAsync(TestCluster cluster, string topic)
+    {
+        FetchResponse.PartitionData read = new();
+        await TestCluster.EventuallyAsync(async () =>
+        {
+            using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
+            read = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only();
+            return read is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 };
+        });
+        return read.Values();
+    }
+
+    private static async Task<int> LeaderAsync(TestCluster cluster, string topic)
+    {
+        var leader = 0;
+        await TestCluster.EventuallyAsync(() => (leader = cluster.Brokers.FirstOrDefault(LeadsHere)?.Node.Identity.Node.Value ?? 0) > 0);
+        return leader;
+
+        bool LeadsHere(BrokerServer broker) =>
+            broker.Member.Metadata.Image.TryGetTopic(topic, out var image)
+            && broker.Node.Partitions.TryGet(image.GroupOf(0), out var replica) && replica.Status is { IsLeader: true, CanServe: true };
+    }
+}

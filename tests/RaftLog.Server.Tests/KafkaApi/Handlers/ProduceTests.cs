@@ -1,0 +1,365 @@
+using System.Buffers.Binary;
+using K4os.Hash.xxHash;
+using RaftLog.Primitives;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Records;
+using RaftLog.Server.KafkaApi.Produce;
+using RaftLog.Server.KafkaApi.Requests;
+
+namespace RaftLog.Server.Tests.KafkaApi.Handlers;
+
+public sealed class ProduceTests
+{
+    [Theory]
+    [InlineData((short)2)]
+    [InlineData((short)-2)]
+    public async Task Acks_other_than_minus_1_0_and_1_are_refused(short acks)
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+
+        var answer = await client.ProduceAsync("t", Batches.Of("x"), acks);
+
+        Assert.Equal((ErrorCode.InvalidRequiredAcks, -1L), (answer.ErrorCode, answer.BaseOffset));
+        Assert.Equal(0, broker.PartitionOf("t").Status.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public async Task Each_partition_is_answered_for_itself_and_in_the_order_asked()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", partitions: 2);
+        broker.Hide("t", 1);
+        var corrupt = Batches.Of("x");
+        corrupt[^1] ^= 1;
+        var request = new ProduceRequest
+        {
+            Acks = -1,
+            TimeoutMs = 20_000,
+            TopicData =
+            [
+                Topic("t", (1, Batches.Of("x")), (7, Batches.Of("x")), (0, Batches.Of("x")), (0, corrupt), (0, [])),
+                Topic("none", (0, Batches.Of("x"))),
+            ],
+        };
+
+        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 10);
+
+        Assert.Equal(["t", "none"], answer.Responses.Select(static topic => topic.Name));
+        Assert.Equal([1, 7, 0, 0, 0], answer.Responses[0].PartitionResponses.Select(static row => row.Index));
+        Assert.Equal(
+            [
+                ErrorCode.NotLeaderOrFollower, ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.CorruptMessage,
+                ErrorCode.InvalidRecord,
+            ],
+            answer.Responses[0].PartitionResponses.Select(static row => row.ErrorCode));
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, answer.Responses[1].PartitionResponses[0].ErrorCode);
+    }
+
+    /// <summary>The first is most of its frame and keeps it; the others share theirs and are copied.</summary>
+    [Fact]
+    public async Task Large_batches_are_stored_as_they_were_sent_whether_they_come_alone_or_together()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 2, ("message.timestamp.type", "LogAppendTime"));
+        var values = Enumerable.Range(0, 5).Select(static i => new string((char)('a' + i), 300_000)).ToList();
+
+        await client.ProduceAsync("t", Batches.Of(values[0]));
+        var together = new ProduceRequest
+        {
+            Acks = -1,
+            TimeoutMs = 20_000,
+            TopicData = [Topic("t", (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3])))],
+        };
+        await client.AskAsync<ProduceRequest, ProduceResponse>(together, 9);
+        await client.ProduceAsync("t", Batches.Of(values[4]), partition: 1);
+
+        Assert.Equal([values[0], values[1], values[3]], await ReadAsync(0));
+        Assert.Equal([values[2], values[4]], await ReadAsync(1));
+
+        async Task<List<string>> ReadAsync(int partition) =>
+            (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11)).Only().Values();
+    }
+
+    [Fact]
+    public async Task What_was_sent_behind_a_batch_that_came_before_its_partition_was_there_is_not_taken_before_it()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+
+        broker.Hide("t", 0);
+        var answers = new List<ErrorCode> { await SendAsync(0) };
+        broker.Show("t", 0);
+        answers.AddRange([await SendAsync(1), await SendAsync(0), await SendAsync(1)]);
+
+        Assert.Equal([ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, ErrorCode.None, ErrorCode.None], answers);
+
+        async Task<ErrorCode> SendAsync(int sequence)
+        {
+            var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence }, $"{sequence}");
+            return (await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10)).Only().ErrorCode;
+        }
+    }
+
+    [Fact]
+    public async Task An_unanswered_produce_that_fails_closes_the_connection_after_what_came_before()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+
+        await client.SendAsync(Batches.Produce("t", 0, Batches.Of("x")), 9);
+        await client.SendAsync(Batches.Produce("none", 0, Batches.Of("x"), acks: 0), 9, expectsAnswer: false);
+
+        Assert.Equal(ErrorCode.None, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
+        await client.AssertClosedAsync();
+        await broker.Metrics.WaitForAsync(static metrics => metrics.Ends.Contains(ConnectionCloseReason.RequestFailed));
+    }
+
+    [Fact]
+    public async Task A_batch_above_max_message_bytes_is_too_large()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("max.message.bytes", "200"));
+
+        var fits = await client.ProduceAsync("t", Batches.Of(new string('x', 100)));
+        var doesNot = await client.ProduceAsync("t", Batches.Of(new string('x', 200)));
+
+        Assert.Equal(ErrorCode.None, fits.ErrorCode);
+        Assert.Equal(
+            (ErrorCode.MessageTooLarge, "The record batch has 270 bytes; the topic accepts at most 200 (max.message.bytes)."),
+            (doesNot.ErrorCode, doesNot.ErrorMessage));
+    }
+
+    [Fact]
+    public async Task A_transactional_id_beside_plain_records_is_no_offence_and_transactional_records_without_one_are()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var transactional = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true };
+        var plain = Batches.Produce("t", 0, Batches.Of("x"));
+        plain.TransactionalId = "tx";
+
+        var accepted = (await client.AskAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
+        var refused = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
+
+        Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, refused.ErrorCode));
+        Assert.StartsWith("A transactional batch requires a transactional id", refused.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_compacted_topic_names_every_record_that_lacks_a_key()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
+        var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 8; i++) batch.Append(1, i % 2 == 0 ? NullableBytes.Null : new NullableBytes("k"u8), "v"u8);
+
+        var answer = await client.ProduceAsync("t", batch.ToArray());
+
+        Assert.Equal(ErrorCode.InvalidRecord, answer.ErrorCode);
+        Assert.StartsWith(
+            "One or more records have been rejected due to 4 record errors in total, and only showing the first three errors at most: [RecordError(batchIndex=0, ",
+            answer.ErrorMessage,
+            StringComparison.Ordinal);
+        Assert.Equal([0, 2, 4, 6], answer.RecordErrors.Select(static error => error.BatchIndex));
+        Assert.All(
+            answer.RecordErrors,
+            static error => Assert.Equal("Compacted topic cannot accept message without key in topic partition t-0", error.BatchIndexErrorMessage));
+    }
+
+    [Fact]
+    public async Task One_timestamp_out_of_bounds_makes_it_the_error_of_a_batch_with_other_bad_records()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"), ("message.timestamp.before.max.ms", "3600000"));
+        var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        var batch = new RecordBatchBuilder().Append(nowMs, default, "v"u8).Append(nowMs, "k"u8, "v"u8).Append(5, "k"u8, "v"u8).ToArray();
+
+        var answer = await client.ProduceAsync("t", batch);
+
+        Assert.Equal(
+            (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"), (answer.ErrorCode, answer.ErrorMessage));
+        Assert.Equal([0, 2], answer.RecordErrors.Select(static error => error.BatchIndex));
+        Assert.StartsWith("Timestamp 5 of message with offset 2 is out of range. ", answer.RecordErrors[1].BatchIndexErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_answer_names_ten_thousand_bad_records_and_counts_them_all()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("cleanup.policy", "compact"));
+        var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 10_001; i++) batch.Append(1, default, default);
+
+        var answer = await client.ProduceAsync("t", batch.ToArray());
+
+        Assert.Equal(10_000, answer.RecordErrors.Count);
+        Assert.Contains("due to 10001 record errors", answer.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, 3)]
+    [InlineData(5, 5)]
+    [InlineData(10_000, 9)]
+    public void Texts_about_bad_records_are_made_for_as_many_as_the_answer_has_room_for(int room, int made)
+    {
+        var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 9; i++) batch.Append(1, default, default);
+        var rules = new BatchValidationRules { BatchBytesMax = 1 << 20, DecompressedBytesMax = 1 << 20, RequireKeys = true };
+
+        var refusal = BatchRejection.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
+
+        Assert.Equal(made, refusal.RecordErrors.Count);
+        Assert.Contains("due to 9 record errors", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("batchIndex=2", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Lz4_frames_with_linked_blocks_are_refused_since_java_clients_cannot_read_them()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var linked = Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "x");
+        linked[RecordBatchHeader.Bytes + 4] &= 0xDF;
+        linked[RecordBatchHeader.Bytes + 6] = (byte)(XXH32.DigestOf(linked.AsSpan(RecordBatchHeader.Bytes + 4, 2)) >> 8);
+        BinaryPrimitives.WriteUInt32BigEndian(linked.AsSpan(17), RecordBatch.ComputeCrc(linked));
+
+        var answer = await client.ProduceAsync("t", linked);
+
+        Assert.Equal(ErrorCode.UnknownServerError, answer.ErrorCode);
+        Assert.Contains("independent blocks", answer.ErrorMessage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Log_append_time_is_stamped_and_told()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("message.timestamp.type", "LogAppendTime"));
+
+        var answer = await client.ProduceAsync("t", new RecordBatchBuilder().Append(5, default, "v"u8).ToArray());
+        var fetched = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+
+        Assert.InRange(answer.LogAppendTimeMs, 1_600_000_000_000, long.MaxValue);
+        var header = new RecordBatchHeader(fetched.Records.Bytes.Span);
+        Assert.Equal((TimestampType.LogAppendTime, answer.LogAppendTimeMs), (header.TimestampType, header.MaxTimestamp));
+        Assert.Equal(["v"], fetched.Values());
+    }
+
+    [Fact]
+    public async Task A_topics_own_codec_replaces_the_producers()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t", 1, ("compression.type", "gzip"));
+
+        await client.ProduceAsync("t", Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "a", "b"));
+        var fetched = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+
+        Assert.Equal(CompressionCodec.Gzip, new RecordBatchHeader(fetched.Records.Bytes.Span).Codec);
+        Assert.Equal(["a", "b"], fetched.Values());
+    }
+
+    [Fact]
+    public async Task Zstd_needs_version_7()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var request = Batches.Produce("t", 0, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "a"));
+
+        var old = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 6);
+        var current = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 7);
+
+        Assert.Equal(ErrorCode.UnsupportedCompressionType, old.Only().ErrorCode);
+        Assert.Equal(ErrorCode.None, current.Only().ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_retried_idempotent_batch_gets_its_first_offset_and_a_gap_is_refused()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var init = await client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+
+        byte[] Batch(int sequence) => Batches.Of(
+            new RecordBatchOptions { ProducerId = init.ProducerId, ProducerEpoch = init.ProducerEpoch, BaseSequence = sequence }, "a", "b");
+
+        Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
+        Assert.Equal(2, (await client.ProduceAsync("t", Batch(2))).BaseOffset);
+        Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", Batch(9))).ErrorCode);
+        var producers = await client.AskAsync<DescribeProducersRequest, DescribeProducersResponse>(
+            new DescribeProducersRequest { Topics = [new DescribeProducersRequest.TopicRequest { Name = "t", PartitionIndexes = [0] }] }, 0);
+        var producer = Assert.Single(producers.Topics[0].Partitions[0].ActiveProducers);
+        Assert.Equal((init.ProducerId, 3), (producer.ProducerId, producer.LastSequence));
+    }
+
+    [Fact]
+    public async Task Only_what_is_appended_counts_as_received()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0 }, "a", "b");
+        var ahead = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "c");
+
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await client.ProduceAsync("t", batch)).ErrorCode);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", ahead)).ErrorCode);
+
+        Assert.Equal(batch.Length, broker.Metrics.ReceivedBytes);
+    }
+
+    [Fact]
+    public async Task Version_13_names_topics_by_id()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+        Assert.True(broker.Cluster.Image.TryGetTopic("t", out var topic));
+        var known = Batches.Produce("", 0, Batches.Of("x"));
+        known.TopicData[0].TopicId = topic.Id;
+        var unknown = Batches.Produce("", 0, Batches.Of("x"));
+        unknown.TopicData[0].TopicId = Guid.NewGuid();
+
+        Assert.Equal(ErrorCode.None, (await client.AskAsync<ProduceRequest, ProduceResponse>(known, 13)).Only().ErrorCode);
+        Assert.Equal(ErrorCode.UnknownTopicId, (await client.AskAsync<ProduceRequest, ProduceResponse>(unknown, 13)).Only().ErrorCode);
+    }
+
+    [Fact]
+    public async Task What_a_request_borrowed_is_given_back()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        using var client = await broker.ConnectAsync();
+        await client.CreateTopicAsync("t");
+
+        for (var i = 0; i < 20; i++) await client.ProduceAsync("t", Batches.Of("x"));
+        await client.ProduceAsync("t", Batches.Of(new string('x', 200)), acks: 7);
+
+        Assert.Equal(0, broker.Connections.RequestMemory.HeldBytes);
+        Assert.Equal(0, broker.Handlers.Deadlines.Count);
+    }
+
+    private static ProduceRequest.TopicProduceData Topic(string name, params (int Partition, byte[] Batch)[] partitions) => new()
+    {
+        Name = name,
+        PartitionData =
+        [
+            .. partitions.Select(static row => new ProduceRequest.PartitionProduceData { Index = row.Partition, Records = new WireRecords(row.Batch) }),
+        ],
+    };
+}

@@ -1,0 +1,82 @@
+using RaftLog.Protocol;
+using RaftLog.Server.Tests.CoordinatorRuntime.Groups;
+using RaftLog.Server.Tests.CoordinatorRuntime.Transactions;
+
+namespace RaftLog.Server.Tests.KafkaApi.Handlers;
+
+/// <summary>Offsets in transactions, with both coordinators at work.</summary>
+public sealed class TxnOffsetCommitTests : IAsyncLifetime
+{
+    private TransactionCluster _cluster = null!; // InitializeAsync
+    private OffsetProducer _producer = null!; // likewise
+
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await TransactionCluster.StartAsync(brokers: 1);
+        _producer = await OffsetProducer.StartAsync(_cluster);
+        await _producer.InitAsync();
+    }
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Fact]
+    public async Task Offsets_share_the_fate_of_their_transaction_in_every_version()
+    {
+        for (_producer.Version = 0; _producer.Version <= 5; _producer.Version++)
+        {
+            await _producer.SendAsync(_producer.Version);
+            Assert.True(await _producer.IsUnstableAsync());
+            await _producer.EndAsync(commits: true);
+            await _producer.SendAsync(99);
+            await _producer.EndAsync(commits: false);
+
+            Assert.Equal(_producer.Version, await _producer.StablePositionAsync());
+        }
+    }
+
+    [Theory]
+    [InlineData(3, ErrorCode.InvalidTxnState)]
+    [InlineData(4, ErrorCode.TransactionAbortable)]
+    [InlineData(5, ErrorCode.InvalidProducerEpoch)]
+    public async Task Offsets_that_come_after_their_transaction_has_ended_are_refused(short version, ErrorCode expected)
+    {
+        _producer.Version = version;
+        var epoch = _producer.Identity.Epoch;
+        await _producer.SendAsync(1);
+        await _producer.EndAsync(commits: true);
+        Assert.Equal(1, await _producer.StablePositionAsync());
+
+        Assert.Equal([expected], await _producer.TrySendAsync(2, request => request.ProducerEpoch = epoch));
+        Assert.False(await _producer.IsUnstableAsync());
+    }
+
+    [Fact]
+    public async Task A_successor_aborts_the_offsets_of_a_producer_and_fences_it()
+    {
+        await _producer.SendAsync(1);
+
+        await new OffsetProducer(_cluster).InitAsync();
+
+        Assert.Equal([ErrorCode.InvalidProducerEpoch], await _producer.TrySendAsync(2));
+        Assert.Equal(-1, await _producer.StablePositionAsync());
+    }
+
+    [Fact]
+    public async Task What_is_wrong_with_a_request_is_said_for_each_partition_and_the_rest_counts()
+    {
+        await _producer.SendAsync(1);
+
+        Assert.Equal([ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.OffsetMetadataTooLarge], await _producer.TrySendAsync(2, static request =>
+        {
+            request.Topics[0].Partitions.Add(new() { CommittedMetadata = new string('m', 5000) });
+            request.Topics.Insert(0, new() { Name = "absent", Partitions = [new()] });
+        }));
+        Assert.Equal([ErrorCode.InvalidGroupId], await _producer.TrySendAsync(3, static request => request.GroupId = ""));
+        Assert.Equal([ErrorCode.UnknownMemberId], await _producer.TrySendAsync(3, static request => (request.MemberId, request.GenerationId) = ("gone", 1)));
+        Assert.Equal([ErrorCode.InvalidProducerIdMapping], await _producer.TrySendAsync(3, static request => request.TransactionalId = "another"));
+        Assert.Equal([ErrorCode.InvalidProducerIdMapping], await _producer.TrySendAsync(3, static request => request.ProducerId = -1));
+        await _producer.EndAsync(commits: true);
+
+        Assert.Equal(2, await _producer.StablePositionAsync());
+    }
+}

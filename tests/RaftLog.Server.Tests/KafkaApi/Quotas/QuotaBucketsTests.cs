@@ -1,0 +1,37 @@
+using System.Globalization;
+using RaftLog.Server.KafkaApi.Quotas;
+
+namespace RaftLog.Server.Tests.KafkaApi.Quotas;
+
+public sealed class QuotaBucketsTests
+{
+    [Fact]
+    public void Names_that_strangers_make_up_do_not_fill_the_memory()
+    {
+        var buckets = new QuotaBuckets();
+        for (var i = 0; i < 2 * QuotaBuckets.CountMax; i++) Take(buckets, i, at: 0);
+        Assert.Equal(QuotaBuckets.CountMax + 1, buckets.Count);
+
+        // Clients that do not fit in the table share one overflow bucket.
+        Assert.Same(Find(buckets, -1, at: 0), Find(buckets, -2, at: 0));
+        Assert.NotSame(Find(buckets, 1, at: 0), Find(buckets, 2, at: 0));
+
+        // Those who have not been seen for a while make room. What the others owe together stays.
+        Assert.NotSame(Find(buckets, -1, at: 60), Find(buckets, -2, at: 60));
+        Assert.Equal(3, buckets.Count);
+    }
+
+    [Fact]
+    public void Long_names_count_by_their_beginning()
+    {
+        var buckets = new QuotaBuckets();
+        var name = new string('x', 30_000);
+
+        Assert.Same(buckets.Of(ClientQuota.Produced, null, name + "1", default), buckets.Of(ClientQuota.Produced, null, name + "2", default));
+    }
+
+    private static void Take(QuotaBuckets buckets, int name, double at) => Find(buckets, name, at).Take(1, 1, TimeSpan.FromSeconds(at));
+
+    private static TokenBucket Find(QuotaBuckets buckets, int name, double at) =>
+        buckets.Of(ClientQuota.Produced, null, name.ToString(CultureInfo.InvariantCulture), TimeSpan.FromSeconds(at));
+}

@@ -1,0 +1,92 @@
+using System.Globalization;
+using System.Text;
+using Microsoft.Extensions.Time.Testing;
+using Prometheus;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Observability;
+using RaftLog.Server.Security.Tls;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Security.Tls;
+
+/// <summary>An operator hears of a certificate's end before it comes, also when no broker connects for months.</summary>
+public sealed class CertificateExpiryTests : IDisposable
+{
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    private readonly TlsFolder _folder = new();
+    private readonly RecordedLog _log = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
+    private readonly List<(string Section, int DaysLeft)> _shown = [];
+
+    private List<string> Lines => [.. _log.Lines.Select(static line => line.Trim())];
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void The_log_tells_once_a_day_that_a_certificate_expires_and_then_that_it_has()
+    {
+        using var ours = new TestAuthority("ours");
+        using var broker = Open(_folder.Write("one", ours.Issue("one", until: 33), ours.Pem));
+
+        for (var i = 0; i < 2; i++) _time.Advance(Day);
+        Assert.Empty(Lines);
+
+        for (var i = 0; i < 3; i++) _time.Advance(Day);
+        Assert.Equal(
+            Enumerable.Range(0, 3).Select(static day =>
+                $"tls: The certificate CN=one of cluster.listener.tls expires in {29 - day} days. Renew it: other brokers will reject it once it expires"),
+            Lines);
+
+        for (var i = 0; i < 28; i++) _time.Advance(Day);
+        Assert.StartsWith("tls: The certificate CN=one of cluster.listener.tls has expired", Lines[^1], StringComparison.Ordinal);
+        Assert.Equal(31, Lines.Count);
+    }
+
+    [Fact]
+    public void An_authority_that_expires_before_its_certificates_is_warned_of_at_the_start()
+    {
+        using var ours = new TestAuthority("ours", daysLeft: 5);
+        using var broker = Open(_folder.Write("one", ours));
+
+        Assert.StartsWith("tls: The certificate CN=ours of cluster.listener.tls expires in 4 days.", Assert.Single(Lines), StringComparison.Ordinal);
+        Assert.Equal([("cluster.listener.tls", 4)], _shown);
+    }
+
+    [Fact]
+    public async Task The_metric_has_the_time_at_which_a_certificate_expires()
+    {
+        var registry = Metrics.NewCustomRegistry();
+        var metrics = new CertificateMetrics(Metrics.WithCustomRegistry(registry));
+        using var ours = new TestAuthority("ours");
+        using var broker = PeerTls.Open(_folder.Write("one", ours.Issue("one", until: 40), ours.Pem), metrics.Expire, _time, _log.CreateLogger("tls"));
+
+        using var text = new MemoryStream();
+        await registry.CollectAndExportAsTextAsync(text, TestContext.Current.CancellationToken);
+
+        const string name = "raftlog_certificate_expiry_timestamp_seconds{section=\"cluster.listener.tls\"} ";
+        var line = Assert.Single(Encoding.UTF8.GetString(text.ToArray()).Split('\n'), static line => line.StartsWith(name, StringComparison.Ordinal));
+        var at = DateTimeOffset.FromUnixTimeSeconds(long.Parse(line[name.Length..], CultureInfo.InvariantCulture));
+        Assert.InRange((at - _time.GetUtcNow()).TotalDays, 39, 40.1);
+    }
+
+    [Fact]
+    public void A_renewal_is_noticed_without_connections()
+    {
+        using var ours = new TestAuthority("ours");
+        using var broker = Open(_folder.Write("one", ours.Issue("one", until: 50), ours.Pem));
+
+        _folder.Write("one", ours.Issue("one", until: 400), ours.Pem);
+        _time.Advance(TimeSpan.FromHours(1));
+
+        Assert.Equal([("cluster.listener.tls", 49), ("cluster.listener.tls", 399)], _shown);
+        Assert.True(_log.Says("new connections use CN=one"));
+    }
+
+    private PeerTls Open(PeerTlsOptions files)
+    {
+        var broker = PeerTls.Open(files, (section, at) => _shown.Add((section, (int)(at - _time.GetUtcNow()).TotalDays)), _time, _log.CreateLogger("tls"))!; // the files are named
+        broker.Watch();
+        return broker;
+    }
+}

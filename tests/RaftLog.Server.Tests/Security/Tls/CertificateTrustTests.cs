@@ -1,0 +1,142 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using RaftLog.PeerProtocol;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Security.Tls;
+using RaftLog.TestKit.Brokers;
+using static RaftLog.Server.Tests.Security.Tls.TlsHandshake;
+
+namespace RaftLog.Server.Tests.Security.Tls;
+
+/// <summary>Tests the broker's certificate validation.</summary>
+public sealed class CertificateTrustTests : IDisposable
+{
+    private readonly TlsFolder _folder = new();
+    private readonly RecordedLog _log = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    /// <summary>The issuer is missing, so .NET would ask for it where the certificate says, and wait for an answer.</summary>
+    [Fact]
+    public async Task Nothing_is_fetched_from_an_address_in_a_certificate()
+    {
+        using var root = new TestAuthority("root");
+        using var issuer = new TestAuthority("issuer", root);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var calls = CountCallsAsync(listener);
+        var shown = issuer.Issue("other", issuerAddress: $"http://{listener.LocalEndpoint}/issuer.crt");
+        var broker = Open(_folder.Write("broker", root));
+
+        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(shown), broker.ServerOptions());
+        var (dialling, _) = await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(shown));
+        var own = Record.Exception(() => Open(_folder.Write("other", shown, root.Pem)));
+
+        listener.Stop();
+        Assert.Equal(0, await calls);
+        Assert.IsType<AuthenticationException>(accepting);
+        Assert.IsType<PeerCertificateException>(dialling);
+        Assert.IsType<BrokerStartException>(own);
+    }
+
+    [Fact]
+    public async Task An_intermediate_authority_is_believed_without_the_root_above_it()
+    {
+        using var root = new TestAuthority("root");
+        using var ours = new TestAuthority("ours", root);
+        using var theirs = new TestAuthority("theirs", root);
+        var (one, other) = (Open(_folder.Write("one", ours)), Open(_folder.Write("other", ours.Issue("other"), ours.Pem, chain: [ours.Pem, root.Pem])));
+
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
+        Assert.Equal((null, null), await ShakeHandsAsync(other.Dialling(), one.ServerOptions()));
+        Assert.Empty(_log.Lines);
+
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(theirs.Issue("a"), theirs.Pem, root.Pem), one.ServerOptions())).Accepting);
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(root.Issue("b"), root.Pem), one.ServerOptions())).Accepting);
+        Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(one.Dialling(), StrangerAccepting(theirs.Issue("c"), theirs.Pem, root.Pem))).Dialling);
+    }
+
+    /// <summary>Names and serial numbers can be copied; keys cannot.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_authority_that_only_looks_like_ours_is_not_believed(bool isIntermediate)
+    {
+        using var root = new TestAuthority("root");
+        using var ours = new TestAuthority("ours", isIntermediate ? root : null);
+        using var forgedRoot = new TestAuthority("root");
+        using var forged = new TestAuthority("ours", isIntermediate ? forgedRoot : null);
+        var broker = Open(_folder.Write("broker", ours));
+
+        foreach (var chain in (string[][])[[], [forged.Pem], [ours.Pem], [forged.Pem, forgedRoot.Pem], [ours.Pem, forged.Pem, root.Pem, forgedRoot.Pem]])
+        {
+            Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(forged.Issue("intruder"), chain), broker.ServerOptions())).Accepting);
+            Assert.IsType<PeerCertificateException>((await ShakeHandsAsync(broker.Dialling(), StrangerAccepting(forged.Issue("intruder"), chain))).Dialling);
+        }
+    }
+
+    /// <summary>A leaked certificate and key allow impersonating that broker, but not issuing other certificates.</summary>
+    [Fact]
+    public async Task A_broker_s_certificate_issues_no_others()
+    {
+        using var ours = new TestAuthority("ours");
+        var stolen = ours.Issue("broker");
+        var broker = Open(_folder.Write("broker", stolen, ours.Pem));
+        var made = TestAuthority.IssueWith(stolen, "intruder");
+
+        Assert.IsType<AuthenticationException>((await ShakeHandsAsync(StrangerDialling(made, stolen.Certificate, ours.Pem), broker.ServerOptions())).Accepting);
+    }
+
+    /// <summary>One certificate for all brokers, without any authority.</summary>
+    [Fact]
+    public async Task A_certificate_that_issued_itself_is_believed_when_it_is_named()
+    {
+        using var shared = new TestAuthority("shared");
+        var files = _folder.Write("all", shared.Self, shared.Pem);
+        var (one, other) = (Open(files), Open(files));
+
+        Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
+    }
+
+    [Fact]
+    public void A_broker_starts_with_no_certificate_that_others_refuse()
+    {
+        const string ServerOnly = "1.3.6.1.5.5.7.3.1";
+        using var ours = new TestAuthority("ours");
+        using var theirs = new TestAuthority("theirs");
+        using var late = new TestAuthority("late", daysLeft: -2);
+
+        AssertRefused(ours.Issue("a", until: -1), ours, @"it expired on \d{4}-\d\d-\d\d \d\d:\d\d UTC; renew it$");
+        AssertRefused(ours.Issue("a", from: 1), ours, @"it is not valid before .* UTC, and this machine's clock reads .* UTC; correct the clock or wait$");
+        AssertRefused(late.Issue("a"), late, @"the certificate of its CA CN=late expired on .*; renew it$");
+        AssertRefused(theirs.Issue("a"), ours, @"it chains to CN=theirs, which is not a trusted CA in .*a\.ca\. If that is an intermediate .*$");
+        AssertRefused(ours.Issue("a", usages: [ServerOnly]), ours, @"its extended key usage does not allow both server and client authentication.*$");
+
+        void AssertRefused((string, string) own, TestAuthority believed, string why)
+        {
+            var files = _folder.Write("a", own, believed.Pem);
+            var refusal = Assert.Throws<BrokerStartException>(() => Open(files));
+            Assert.StartsWith($"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ", refusal.Message, StringComparison.Ordinal);
+            Assert.Matches(why, refusal.Message);
+        }
+    }
+
+    /// <summary>Hangs up on everybody until the listener is stopped.</summary>
+    private static async Task<int> CountCallsAsync(TcpListener listener)
+    {
+        for (var calls = 0; ; calls++)
+        {
+            try
+            {
+                using var caller = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                return calls;
+            }
+        }
+    }
+
+    private PeerTls Open(PeerTlsOptions files) => PeerTls.Open(files, static (_, _) => { }, TimeProvider.System, _log.CreateLogger("tls"))!; // the files are named
+}

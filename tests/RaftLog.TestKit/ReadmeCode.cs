@@ -1,0 +1,30 @@
+using System.Text.RegularExpressions;
+
+namespace RaftLog.TestKit;
+
+/// <summary>The C# that a README shows, which a test has to compile and run line by line.</summary>
+internal static partial class ReadmeCode
+{
+    /// <summary>Fails when the README shows code that the test does not have.</summary>
+    /// <param name="readme">From the repository's root.</param>
+    /// <param name="test">Likewise.</param>
+    internal static void AssertRuns(string readme, string test)
+    {
+        var root = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(root, "RaftLog.sln"))) root = Path.GetDirectoryName(root)!; // a build lies below the repository
+        var run = WithoutIndent(File.ReadAllText(Path.Combine(root, test)));
+        var shown = Code().Matches(File.ReadAllText(Path.Combine(root, readme))).Select(static m => m.Groups[1].Value).ToList();
+
+        Assert.NotEmpty(shown);
+        Assert.All(shown, code => Assert.Contains(WithoutIndent(code), run, StringComparison.Ordinal));
+    }
+
+    private static string WithoutIndent(string code) => Indent().Replace(code, "");
+
+    /// <summary>Whole programs, which begin with their usings, are run by <c>tests/programs/install.sh</c>.</summary>
+    [GeneratedRegex("```csharp\n(?!using [A-Z])(.*?)```", RegexOptions.Singleline)]
+    private static partial Regex Code();
+
+    [GeneratedRegex("^ +", RegexOptions.Multiline)]
+    private static partial Regex Indent();
+}
