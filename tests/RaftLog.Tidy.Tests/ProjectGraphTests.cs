@@ -5,6 +5,9 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>Arrows between projects point one way (docs/internals/adr/0001-house.md).</summary>
 public class ProjectGraphTests
 {
+    private static readonly string[] ServerLibraries =
+        ["Options", "Coordination", "Replication", "Protocol", "Net", "Storage", "PeerProtocol", "Raft", "Records", "Primitives"];
+
     private static readonly Dictionary<string, string[]> Allowed = new()
     {
         ["Contract"] = [],
@@ -23,9 +26,17 @@ public class ProjectGraphTests
         ["Client.Hosting"] = ["Client"],
         ["Broker.Hosting"] = ["Client", "Server"],
         ["Aspire.Hosting"] = ["Client", "Testing"],
-        ["Cli"] = ["Client", "Server"],
+        ["Cli"] = ["Client", "Server.Launcher"],
         ["Testing"] = ["Client", "Broker.Hosting"],
-        ["Server"] = ["Options", "Coordination", "Replication", "Protocol", "Net", "Storage", "PeerProtocol", "Raft", "Records", "Primitives"],
+        ["Server.Observability"] = [.. ServerLibraries],
+        ["Server.Security"] = ["Server.Observability", .. ServerLibraries],
+        ["Server.Configuration"] = ["Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.Cluster"] = ["Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.CoordinatorRuntime"] = ["Server.Cluster", "Server.Observability", .. ServerLibraries],
+        ["Server.KafkaApi"] = ["Server.CoordinatorRuntime", "Server.Cluster", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.AdminApi"] = ["Server.KafkaApi", "Server.CoordinatorRuntime", "Server.Cluster", "Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server"] = ["Server.AdminApi", "Server.KafkaApi", "Server.CoordinatorRuntime", "Server.Cluster", "Server.Configuration", "Server.Security", "Server.Observability", .. ServerLibraries],
+        ["Server.Launcher"] = ["Server", "Server.Configuration", "Server.Observability"],
     };
 
     [Fact]
@@ -40,6 +51,29 @@ public class ProjectGraphTests
         }
 
         Assert.Empty(wrong);
+    }
+
+    /// <summary>Project references are transitive, so the compiler accepts more than the graph allows.</summary>
+    [Fact]
+    public void Server_projects_use_each_other_only_as_the_graph_allows()
+    {
+        var uses = SourceFile.ProductUses.Where(static use => IsServer(use.From) && IsServer(use.To) && use.From.Project != use.To.Project).ToList();
+        var wrong = uses.Where(static use => !Allowed[use.From.Project].Contains(use.To.Project)).ToList();
+
+        Assert.NotEmpty(uses);
+        if (wrong.Count > 0) Assert.Fail($"The project graph does not allow these references:\n{string.Join('\n', wrong)}");
+
+        static bool IsServer(SourceFile file) => file.Project.StartsWith("Server", StringComparison.Ordinal);
+    }
+
+    /// <summary>A linked source file is a dependency that the graph does not show. Use a project reference instead.</summary>
+    [Fact]
+    public void Only_the_polyfills_and_the_bug_bank_link_source_files()
+    {
+        var linking = Repository.Files(".csproj", ".props", ".targets")
+            .Where(static path => XDocument.Parse(Repository.Read(path)).Descendants("Compile").Attributes("Include").Any());
+
+        Assert.Equal(["src/Net8/Net8.props", "tests/RaftLog.BugBank/BugBank.props"], linking);
     }
 
     [Fact]
