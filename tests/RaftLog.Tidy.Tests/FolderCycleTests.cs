@@ -3,19 +3,13 @@ namespace RaftLog.Tidy.Tests;
 /// <summary>Rejects dependency cycles between a project's top-level folders. Files in the project's root are not counted.</summary>
 public class FolderCycleTests
 {
-    /// <summary>Dependencies that still close a cycle. The list may only shrink.</summary>
-    private static readonly string[] Exceptions = ["Client.Hosting: ExactlyOnce -> Handlers"];
-
     [Fact]
     public void Top_level_folders_form_no_cycle()
     {
-        var cyclic = InCycles(SourceFile.ProductUses.Where(static use => !Exceptions.Contains(Edge(use))));
+        var cyclic = InCycles(SourceFile.ProductUses);
 
         if (cyclic.Count > 0) Assert.Fail($"These references form a cycle between folders:\n{string.Join('\n', cyclic)}");
     }
-
-    [Fact]
-    public void Every_exception_is_still_needed() => Assert.Empty(Exceptions.Except(InCycles(SourceFile.ProductUses).Select(Edge)));
 
     [Theory]
     [InlineData("First _field;", 3)]

@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Records;
 

@@ -1,11 +1,11 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Client.Consuming;
-using RaftLog.Client.Hosting.Handlers;
+using RaftLog.Client.Hosting.ExactlyOnce;
 using RaftLog.Client.Hosting.Health;
 using RaftLog.Client.Producing;
 using RaftLog.Protocol;
 
-namespace RaftLog.Client.Hosting.ExactlyOnce;
+namespace RaftLog.Client.Hosting.Handlers;
 
 /// <summary>
 /// Commits a handler's output and offsets in consecutive transactions. Each transaction contains the output that became due during the previous one.
