@@ -6,6 +6,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server;
 using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;
 

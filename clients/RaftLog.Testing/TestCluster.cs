@@ -3,6 +3,7 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Primitives;
 using RaftLog.Server;
 using RaftLog.Server.Cluster;
+using RaftLog.Server.Cluster.Network;
 
 namespace RaftLog.Testing;
 

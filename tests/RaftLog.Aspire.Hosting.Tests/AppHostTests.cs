@@ -70,7 +70,7 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task What_is_in_the_data_folder_is_there_when_the_app_host_starts_again(int nodes)
+    public async Task The_data_folder_survives_an_app_host_restart(int nodes)
     {
         for (var run = 0; run < 2; run++)
         {
@@ -101,8 +101,8 @@ public sealed class AppHostTests : IClassFixture<Orchestrator>, IDisposable
         await app.StartAsync(Cancel);
 
         await app.Services.GetRequiredService<ResourceNotificationService>().WaitForResourceAsync("kafka", KnownResourceStates.FailedToStart, Cancel);
-        var refusal = await Assert.ThrowsAnyAsync<Exception>(async () => await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel));
-        Assert.Contains(file, refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAnyAsync<Exception>(async () => await kafka.Resource.ConnectionStringExpression.GetValueAsync(Cancel));
+        Assert.Contains(file, rejection.Message, StringComparison.Ordinal);
         await app.StopAsync(Cancel);
     }
 }

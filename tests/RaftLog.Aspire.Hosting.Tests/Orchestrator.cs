@@ -8,7 +8,7 @@ namespace RaftLog.Aspire.Hosting.Tests;
 /// </summary>
 public sealed class Orchestrator : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>A bound for one test, beyond which something hangs.</summary>
     private static readonly TimeSpan TestMax = TimeSpan.FromMinutes(2);
@@ -16,7 +16,7 @@ public sealed class Orchestrator : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         try
         {
             await RunNothingAsync(limit.Token).WaitAsync(limit.Token);

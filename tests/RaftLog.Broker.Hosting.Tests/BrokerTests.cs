@@ -23,7 +23,7 @@ public sealed class BrokerTests : IDisposable
         for (var run = 0; run < 2; run++)
         {
             var builder = Application(Section(_folder.FullName));
-            builder.Services.AddHostedService<Diary>();
+            builder.Services.AddHostedService<BrokerDependentService>();
             builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Broker"));
             using var host = builder.Build();
             await host.StartAsync(Cancel);
@@ -77,10 +77,10 @@ public sealed class BrokerTests : IDisposable
         builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Broker"));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
         Assert.Collection(
-            refusal.Failures.Order(),
+            rejection.Failures.Order(),
             static f => Assert.StartsWith("Broker:Listeners:0:Port: listeners.0.port: 'many' is not a whole number", f, StringComparison.Ordinal),
             static f => Assert.StartsWith("Broker:Logging: the broker writes to the application's log.", f, StringComparison.Ordinal),
             static f => Assert.StartsWith("Broker:Node:DataDri: node.datadri: unknown key; did you mean 'dataDir'", f, StringComparison.Ordinal),
@@ -94,9 +94,9 @@ public sealed class BrokerTests : IDisposable
         builder.Services.AddRaftLogBroker(builder.Configuration.GetSection("Borker"));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Borker: the configuration has no such section. Add it, or call AddRaftLogBroker without one.", refusal.Message);
+        Assert.Equal("Borker: the configuration has no such section. Add it, or call AddRaftLogBroker without one.", rejection.Message);
     }
 
     [Fact]
@@ -106,9 +106,9 @@ public sealed class BrokerTests : IDisposable
         await first.StartAsync(Cancel);
         using var second = Build();
 
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => second.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => second.StartAsync(Cancel));
 
-        Assert.Contains(_folder.FullName, refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(_folder.FullName, rejection.Message, StringComparison.Ordinal);
 
         IHost Build()
         {
@@ -141,7 +141,7 @@ public sealed class BrokerTests : IDisposable
     }
 
     /// <summary>A service that needs the broker when it starts and when it stops.</summary>
-    private sealed class Diary(RaftLogBroker broker) : IHostedService
+    private sealed class BrokerDependentService(RaftLogBroker broker) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken) => WriteAsync("starts", cancellationToken);
 

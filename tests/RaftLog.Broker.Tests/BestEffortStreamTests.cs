@@ -6,7 +6,7 @@ namespace RaftLog.Broker.Tests;
 public sealed class BestEffortStreamTests
 {
     [Fact]
-    public void What_cannot_be_written_is_dropped_and_said_once_writing_works_again()
+    public void Unwritable_output_is_dropped_and_reported_once_writing_recovers()
     {
         using var disk = new FullDisk();
         using var output = new BestEffortStream(disk);

@@ -12,7 +12,7 @@ internal sealed class NamedTests(string root)
     private const int SomeFailed = 2;
 
     /// <summary>With a bug a test may never end.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(2);
 
     /// <summary>Looks at the bugs with these names, or at all that name a test. Returns the exit code.</summary>
     internal int Run(string[] names)
@@ -66,17 +66,17 @@ internal sealed class NamedTests(string root)
     private int? Test(string project, string? bug, IEnumerable<string> tests)
     {
         var program = Path.Combine(root, "tests", project, "bin", "bugbank", "Release", OperatingSystem.IsWindows() ? $"{project}.exe" : project);
-        return Execute(program, [.. tests.SelectMany(static test => (string[])["--filter-method", $"*.{test}"])], Patience, bug);
+        return Execute(program, [.. tests.SelectMany(static test => (string[])["--filter-method", $"*.{test}"])], WaitTimeout, bug);
     }
 
     /// <summary>The exit code; null when the program did not end in time. What it says is shown when nothing was to fail.</summary>
-    private static int? Execute(string program, string[] arguments, TimeSpan patience, string? bug = null)
+    private static int? Execute(string program, string[] arguments, TimeSpan timeout, string? bug = null)
     {
         var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = bug is not null };
         start.Environment["RAFTLOG_BUG"] = bug;
         using var process = Process.Start(start)!;
         if (bug is not null) process.BeginOutputReadLine();
-        if (process.WaitForExit(patience)) return process.ExitCode;
+        if (process.WaitForExit(timeout)) return process.ExitCode;
         process.Kill(entireProcessTree: true);
         return null;
     }

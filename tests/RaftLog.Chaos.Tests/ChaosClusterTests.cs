@@ -5,7 +5,7 @@ namespace RaftLog.Chaos.Tests;
 public class ChaosClusterTests
 {
     [Fact]
-    public async Task What_a_broker_wrote_that_did_not_get_ready_is_kept()
+    public async Task Output_of_a_broker_that_never_became_ready_is_kept()
     {
         string log;
         string work;

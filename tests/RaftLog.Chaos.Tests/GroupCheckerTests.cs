@@ -31,11 +31,11 @@ public sealed class GroupCheckerTests
         GroupAnomaly.CommittedWentBack, 3, Given(1), Read(1, 0, 3), Commit(1, 2), Ack(1, 2), Commit(1, 3), Ack(1, 3), Ask(), Told(2));
 
     [Fact]
-    public void A_position_below_one_that_was_told_before_went_back() => Finds(
+    public void An_offset_below_one_returned_earlier_is_a_regression() => Finds(
         GroupAnomaly.CommittedWentBack, 3, Given(1), Read(1, 0, 3), Commit(1, 3), Ask(), Told(3), Ask(), Told(-1));
 
     [Fact]
-    public void A_commit_that_was_acknowledged_during_the_question_may_be_missing_from_the_answer() => Finds(
+    public void A_commit_acknowledged_during_an_offset_fetch_may_be_missing_from_the_response() => Finds(
         null, 3, Given(1), Read(1, 0, 3), Ask(), Commit(1, 3), Ack(1, 3), Told(-1));
 
     [Fact]

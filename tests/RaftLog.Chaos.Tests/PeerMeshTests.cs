@@ -110,7 +110,7 @@ public sealed class PeerMeshTests : IDisposable
     }
 
     [Fact]
-    public async Task Strangers_are_turned_away_and_counted()
+    public async Task Unknown_peers_are_rejected_and_counted()
     {
         _caller = 1;
 
@@ -120,7 +120,7 @@ public sealed class PeerMeshTests : IDisposable
             await _near.ConnectAsync(IPAddress.Loopback, _ports[1], Cancellation);
             Assert.NotEqual(0, await ReceiveAsync(_near));
         });
-        Assert.Equal(1, _mesh.Strangers);
+        Assert.Equal(1, _mesh.RejectedConnections);
     }
 
     private async Task<Socket> ConnectAsync()

@@ -68,7 +68,7 @@ public sealed class ReplicaComparisonTests : IDisposable
     }
 
     [Fact]
-    public void Damage_in_front_of_more_segments_is_told()
+    public void Corruption_in_front_of_more_segments_is_reported()
     {
         string[] replicas = [Replica("a", 20, rollAfter: 10), Replica("b", 20, rollAfter: 10)];
         var file = Directory.GetFiles(Path.Combine(replicas[1], Folder), "*.log").Order().First();
@@ -101,7 +101,7 @@ public sealed class ReplicaComparisonTests : IDisposable
         var disk = new PosixDisk(root);
         disk.CreateDirectory(Folder);
         var pool = new PayloadPool();
-        var log = PartitionLog.Open(disk, Folder, Group, new LogOptions(), null, new LogServices(new ByHand(), pool, new TailCacheBudget(1 << 20))).Log;
+        var log = PartitionLog.Open(disk, Folder, Group, new LogOptions(), null, new LogServices(new StubFlushScheduler(), pool, new TailCacheBudget(1 << 20))).Log;
         for (var i = 1; i <= entries; i++)
         {
             log.Append([Entry(log, pool, i == odd ? "odd" : $"entry {i}")]);
@@ -150,7 +150,7 @@ public sealed class ReplicaComparisonTests : IDisposable
         }
     }
 
-    private sealed class ByHand : IFlushScheduler
+    private sealed class StubFlushScheduler : IFlushScheduler
     {
         public void Schedule(IFlushable flushable)
         {

@@ -30,10 +30,10 @@ public sealed class StabilityCheckerTests
     public void A_position_that_was_stable_in_between_waits_anew() => Assert.Empty(Found(At(0, 5, 6), At(8, 5, 5), At(16, 5, 6), At(24, 5, 5)));
 
     [Fact]
-    public void A_slow_answer_proves_nothing() => Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
+    public void A_slow_response_proves_nothing() => Assert.Empty(Found(At(0, 5, 6), At(1, 5, 6) with { ToldAt = Seconds(30) }, At(31, 6, 6)));
 
     [Fact]
-    public void What_is_unstable_at_the_last_look_stands_still_whatever_others_do() =>
+    public void A_partition_unstable_at_the_last_sample_is_stalled_regardless_of_the_others() =>
         Assert.Equal([StandsStill], Found(At(0, 5, 6), At(1, 9, 9) with { Subject = "other" }));
 
     [Fact]

@@ -86,7 +86,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         var data = Copy();
         using var first = await BrokerProcess.StartAsync(broker, data, 0, "logging.level=warn");
-        var before = FolderPicture.Of(data);
+        var before = FolderHashes.Of(data);
         var run = await RunAsync(data);
         JudgeRefusal("second broker on the same directory", run, "in use");
         JudgeUntouched("second broker on the same directory", before, data);
@@ -96,13 +96,13 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         await RefusedAsync("foreign node id", _ => { }, "node 1", "node.id=2");
         await RefusedAsync("foreign cluster id", _ => { }, "cluster", "cluster.id=AAAAAAAAAAAAAAAAAAAAAQ");
-        await RefusedAsync("meta.json with another node id in it", d => FileDamage.Edit(d, "meta.json", t => NodeIdMember().Replace(t, "\"nodeId\": 7")), "meta.json");
-        await RefusedAsync("empty meta.json", d => FileDamage.Cut(Path.Combine(d, "meta.json"), 0), "meta.json");
-        await RefusedAsync("meta.json cut in half", d => FileDamage.Cut(Path.Combine(d, "meta.json"), 60), "meta.json");
+        await RefusedAsync("meta.json with another node id in it", d => FileCorruption.Edit(d, "meta.json", t => NodeIdMember().Replace(t, "\"nodeId\": 7")), "meta.json");
+        await RefusedAsync("empty meta.json", d => FileCorruption.Cut(Path.Combine(d, "meta.json"), 0), "meta.json");
+        await RefusedAsync("meta.json cut in half", d => FileCorruption.Cut(Path.Combine(d, "meta.json"), 60), "meta.json");
         await RefusedAsync("missing meta.json", d => File.Delete(Path.Combine(d, "meta.json")), "meta.json");
-        await RefusedAsync("state.journal with a flipped bit", d => FileDamage.Flip(Path.Combine(d, "state.journal"), 64 + 40), "state.journal");
-        await RefusedAsync("state.journal with a damaged header", d => FileDamage.Flip(Path.Combine(d, "state.journal"), 10), "state.journal");
-        await RefusedAsync("empty state.journal", d => FileDamage.Cut(Path.Combine(d, "state.journal"), 0), "state.journal");
+        await RefusedAsync("state.journal with a flipped bit", d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 64 + 40), "state.journal");
+        await RefusedAsync("state.journal with a damaged header", d => FileCorruption.Flip(Path.Combine(d, "state.journal"), 10), "state.journal");
+        await RefusedAsync("empty state.journal", d => FileCorruption.Cut(Path.Combine(d, "state.journal"), 0), "state.journal");
         await RefusedAsync("missing state.journal", d => File.Delete(Path.Combine(d, "state.journal")), "state.journal");
         await ReadOnlyAsync();
     }
@@ -110,25 +110,25 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     /// <summary>What a later version wrote is not damage: nobody is told to throw it away.</summary>
     private async Task NewerFormatsAsync()
     {
-        await RefusedAsync("newer meta.json", d => FileDamage.Edit(d, "meta.json", t => FormatMember().Replace(t, "\"formatVersion\": 99")), "format 99");
-        await RefusedAsync("newer state.journal", d => FileDamage.Reversion(Path.Combine(d, "state.journal"), versionAt: 4, crcAt: 60, from: 0, to: 60), "format 99");
-        await RefusedAsync("newer metadata log", d => FileDamage.ReversionSegment(MetadataSegments(d)[^1]), "segment format 99");
-        await ClosedAsync("newer segment format", d => FileDamage.ReversionSegment(Segments(d)[1]));
+        await RefusedAsync("newer meta.json", d => FileCorruption.Edit(d, "meta.json", t => FormatMember().Replace(t, "\"formatVersion\": 99")), "format 99");
+        await RefusedAsync("newer state.journal", d => FileCorruption.Reversion(Path.Combine(d, "state.journal"), versionAt: 4, crcAt: 60, from: 0, to: 60), "format 99");
+        await RefusedAsync("newer metadata log", d => FileCorruption.ReversionSegment(MetadataSegments(d)[^1]), "segment format 99");
+        await ClosedAsync("newer segment format", d => FileCorruption.ReversionSegment(Segments(d)[1]));
 
         // A hint only: without it the start reads more.
         var data = Copy();
         var checkpoint = new FileInfo(Path.Combine(data, "recovery.checkpoint"));
         var crcAt = (int)checkpoint.Length - 4;
-        FileDamage.Reversion(checkpoint.FullName, versionAt: 4, crcAt, from: 0, to: crcAt);
+        FileCorruption.Reversion(checkpoint.FullName, versionAt: 4, crcAt, from: 0, to: crcAt);
         await JudgeServedAsync("with a newer recovery.checkpoint", data, [Damaged, Healthy]);
     }
 
     /// <summary>Without the cluster's metadata nothing can be served, and none of it may be made up.</summary>
     private async Task DamagedMetadataAsync()
     {
-        await RefusedAsync("metadata log with a flipped bit", d => FileDamage.Flip(MetadataSegments(d)[0], 128 + 100), Metadata);
-        await RefusedAsync("metadata log with a damaged header", d => FileDamage.Flip(MetadataSegments(d)[0], 20), Metadata);
-        await RefusedAsync("empty metadata log", d => FileDamage.Cut(MetadataSegments(d)[0], 0), Metadata);
+        await RefusedAsync("metadata log with a flipped bit", d => FileCorruption.Flip(MetadataSegments(d)[0], 128 + 100), Metadata);
+        await RefusedAsync("metadata log with a damaged header", d => FileCorruption.Flip(MetadataSegments(d)[0], 20), Metadata);
+        await RefusedAsync("empty metadata log", d => FileCorruption.Cut(MetadataSegments(d)[0], 0), Metadata);
         await RefusedAsync("missing metadata log", d => Directory.Delete(Path.Combine(d, Metadata), recursive: true), Metadata);
     }
 
@@ -142,7 +142,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
         }
 
         var data = Copy();
-        var before = FolderPicture.Of(data);
+        var before = FolderHashes.Of(data);
         File.SetUnixFileMode(data, ReadOnly);
         var run = await RunAsync(data);
         File.SetUnixFileMode(data, ReadOnly | UnixFileMode.UserWrite);
@@ -152,13 +152,13 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
 
     private async Task DamagedPartitionsAsync()
     {
-        await DamagedAsync("sealed segment cut in half", d => FileDamage.Cut(Segments(d)[1], 30_000));
-        await DamagedAsync("empty sealed segment", d => FileDamage.Cut(Segments(d)[1], 0));
+        await DamagedAsync("sealed segment cut in half", d => FileCorruption.Cut(Segments(d)[1], 30_000));
+        await DamagedAsync("empty sealed segment", d => FileCorruption.Cut(Segments(d)[1], 0));
         await DamagedAsync("missing sealed segment", d => File.Delete(Segments(d)[1]));
-        await DamagedAsync("last segment cut below what a clean stop recorded", d => FileDamage.Cut(Segments(d)[^1], (int)(new FileInfo(Segments(d)[^1]).Length / 2)));
-        await DamagedAsync("emptied last segment", d => FileDamage.Cut(Segments(d)[^1], 0));
-        await DamagedAsync("a flipped bit in the last segment after a clean stop", d => FileDamage.Flip(Segments(d)[^1], 128 + EntryHeaderBytes + 100));
-        await DamagedAsync("garbage header of the last segment", d => FileDamage.Overwrite(Segments(d)[^1], 0, 128));
+        await DamagedAsync("last segment cut below what a clean stop recorded", d => FileCorruption.Cut(Segments(d)[^1], (int)(new FileInfo(Segments(d)[^1]).Length / 2)));
+        await DamagedAsync("emptied last segment", d => FileCorruption.Cut(Segments(d)[^1], 0));
+        await DamagedAsync("a flipped bit in the last segment after a clean stop", d => FileCorruption.Flip(Segments(d)[^1], 128 + EntryHeaderBytes + 100));
+        await DamagedAsync("garbage header of the last segment", d => FileCorruption.Overwrite(Segments(d)[^1], 0, 128));
     }
 
     /// <summary>Sealed segments are not read at a start, so what rots in one is met by a reader.</summary>
@@ -173,7 +173,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     {
         var data = Copy();
         var rotten = Path.Combine(data, Path.GetRelativePath(Original, segment));
-        FileDamage.Flip(rotten, position);
+        FileCorruption.Flip(rotten, position);
         var before = File.ReadAllBytes(rotten);
         await JudgeInUseAsync(what, data, lostMax: BatchRecordsMax);
         verdict.Check($"{what}: the segment is kept as it is", before.AsSpan().SequenceEqual(File.ReadAllBytes(rotten)), $"{before.Length} bytes");
@@ -182,10 +182,10 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     /// <summary>A partition that has no other copy serves each record that is whole, refuses the others, and goes on.</summary>
     private Task JudgeInUseAsync(string what, string data, int lostMax) => JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
     {
-        var (records, refused, wrong) = ReadAround(bootstrap);
+        var (records, rejected, wrong) = ReadAround(bootstrap);
         verdict.Check(
             $"{what}: a reader gets every record that is whole, and an error for each other one",
-            wrong == 0 && records + refused == Records && refused <= lostMax, $"{records} records, {refused} refused, {wrong} wrong");
+            wrong == 0 && records + rejected == Records && rejected <= lostMax, $"{records} records, {rejected} refused, {wrong} wrong");
         using var producer = Producer(bootstrap);
         var offset = (await producer.ProduceAsync(new TopicPartition(Damaged, 0), new Message<Null, string> { Value = "x" })).Offset.Value;
         verdict.Check($"{what}: what is written then gets the next offset", offset == Records, $"offset {offset}");
@@ -202,7 +202,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
             EnablePartitionEof = true,
             FetchErrorBackoffMs = 1,
         }).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
-        var (next, records, refused, wrong) = (0L, 0, 0, 0);
+        var (next, records, rejected, wrong) = (0L, 0, 0, 0);
         consumer.Assign(new TopicPartitionOffset(Damaged, 0, next));
         while (next < Records)
         {
@@ -215,39 +215,39 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
             }
             catch (ConsumeException)
             {
-                refused++;
+                rejected++;
                 next++;
                 consumer.Assign(new TopicPartitionOffset(Damaged, 0, next));
             }
         }
 
-        return (records, refused, wrong);
+        return (records, rejected, wrong);
     }
 
-    private async Task RefusedAsync(string what, Action<string> damage, string told, params string[] settings)
+    private async Task RefusedAsync(string what, Action<string> corruption, string told, params string[] settings)
     {
         var data = Copy();
-        damage(data);
-        var before = FolderPicture.Of(data);
+        corruption(data);
+        var before = FolderHashes.Of(data);
         var run = await RunAsync(data, settings);
         JudgeRefusal(what, run, told);
         JudgeUntouched(what, before, data);
     }
 
-    private async Task DamagedAsync(string what, Action<string> damage)
+    private async Task DamagedAsync(string what, Action<string> corruption)
     {
         var data = Copy();
-        damage(data);
+        corruption(data);
         await JudgeInUseAsync(what, data, lostMax: Records / 2);
     }
 
     /// <summary>Checks that downgrading to an earlier release loses no data.</summary>
-    private async Task ClosedAsync(string what, Action<string> damage)
+    private async Task ClosedAsync(string what, Action<string> corruption)
     {
         var data = Copy();
-        damage(data);
+        corruption(data);
         var partition = Directory.GetDirectories(data, Damaged + "-0*").Single();
-        var before = FolderPicture.Of(partition);
+        var before = FolderHashes.Of(partition);
         await JudgeServedAsync($"beside a partition with: {what}", data, [Healthy], async bootstrap =>
         {
             using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).SetLogHandler((_, _) => { }).Build();
@@ -294,7 +294,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
 
     private void JudgeUntouched(string what, SortedDictionary<string, string> before, string folder)
     {
-        var difference = FolderPicture.Difference(before, FolderPicture.Of(folder));
+        var difference = FolderHashes.Difference(before, FolderHashes.Of(folder));
         verdict.Check($"{what}: nothing is touched", difference.Length == 0, difference.Length == 0 ? $"{before.Count} files" : difference);
     }
 
@@ -304,7 +304,7 @@ internal sealed partial class BadStartSuite(IReadOnlyList<string> broker, Verdic
     private string Copy()
     {
         var copy = Path.Combine(_work, string.Create(CultureInfo.InvariantCulture, $"copy-{++_copies}"));
-        FolderPicture.Copy(Original, copy);
+        FolderHashes.Copy(Original, copy);
         return copy;
     }
 

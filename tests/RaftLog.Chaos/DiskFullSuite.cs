@@ -79,13 +79,13 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         var before = ReadInGroup("before", GroupRecords);
         var filler = Path.Combine(disk.FromOutside, "reserve");
         using (var file = File.Create(filler)) file.Write(new byte[new DriveInfo(disk.FromOutside).AvailableFreeSpace - ReserveLeftBytes]);
-        var refusal = FirstRefusal(Grouped);
+        var rejection = FirstRefusal(Grouped);
         var within = ReadInGroup("within", GroupRecords);
         File.Delete(filler);
         verdict.Check(
             "while only the reserve is left, produces are refused and a new consumer group reads and commits",
-            before is null && refusal?.Code == ErrorCode.KafkaStorageError && within is null,
-            $"{refusal?.Code.ToString() ?? "no refusal"}; {before ?? within ?? "committed"}");
+            before is null && rejection?.Code == ErrorCode.KafkaStorageError && within is null,
+            $"{rejection?.Code.ToString() ?? "no refusal"}; {before ?? within ?? "committed"}");
     }
 
     /// <summary>Reads the grouped topic as the only member of a new group, and commits. Null when that worked, otherwise what went wrong.</summary>
@@ -123,15 +123,15 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
     private Error? FirstRefusal(string topic)
     {
         using var producer = Producer(retries: 0);
-        Error? refusal = null;
+        Error? rejection = null;
         var clock = Stopwatch.StartNew();
-        while (refusal is null && clock.Elapsed < WaitMax)
+        while (rejection is null && clock.Elapsed < WaitMax)
         {
-            producer.Produce(new TopicPartition(topic, 0), Message(0), report => refusal = report.Error.IsError ? report.Error : null);
+            producer.Produce(new TopicPartition(topic, 0), Message(0), report => rejection = report.Error.IsError ? report.Error : null);
             producer.Flush(WaitMax);
         }
 
-        return refusal;
+        return rejection;
     }
 
     private async Task FillAndFreeAsync(string filler)
@@ -181,16 +181,16 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
     private void FillUntilRefused()
     {
         using var producer = Producer(retries: 0);
-        Error? refusal = null;
+        Error? rejection = null;
         var clock = Stopwatch.StartNew();
-        while (Volatile.Read(ref refusal) is null && clock.Elapsed < WaitMax)
+        while (Volatile.Read(ref rejection) is null && clock.Elapsed < WaitMax)
         {
             for (var i = 0; i < 500; i++)
             {
                 var number = _number++;
                 producer.Produce(new TopicPartition(Topic, 0), Message(number), report =>
                 {
-                    if (report.Error.IsError) Interlocked.CompareExchange(ref refusal, report.Error, null);
+                    if (report.Error.IsError) Interlocked.CompareExchange(ref rejection, report.Error, null);
                     else _log.Ack(0, report.Offset.Value, number);
                 });
             }
@@ -201,8 +201,8 @@ internal sealed class DiskFullSuite(IReadOnlyList<string> broker, Verdict verdic
         // What met the end of the disk before the broker looked at its free space waits for room, and times out when none is made.
         verdict.Check(
             "a full disk refuses produces with an error that clients retry",
-            refusal?.Code is ErrorCode.KafkaStorageError or ErrorCode.RequestTimedOut,
-            $"{refusal?.Code.ToString() ?? "no refusal"} after {_log.Acknowledged} records");
+            rejection?.Code is ErrorCode.KafkaStorageError or ErrorCode.RequestTimedOut,
+            $"{rejection?.Code.ToString() ?? "no refusal"} after {_log.Acknowledged} records");
         verdict.Check("and the broker lives", !Process.HasExited, $"process {Process.Id}");
     }
 

@@ -13,7 +13,7 @@ public partial class BrokerTests(LiveCluster live)
     {
         var shell = live.WithoutBroker();
         var dev = shell.Start(["dev", "--ephemeral", .. Samples.FreePorts], Stream.Null);
-        var lines = (await dev.SaysAsync("consume greetings")).Split('\n').Where(static line => line.Contains("greetings", StringComparison.Ordinal)).ToArray();
+        var lines = (await dev.WaitForTextAsync("consume greetings")).Split('\n').Where(static line => line.Contains("greetings", StringComparison.Ordinal)).ToArray();
 
         (await Example.Of(lines[0]).Start(shell).Ended).Expect(ExitCode.Success);
         var consumed = await Example.Of(lines[1]).Start(shell, "-n", "1").Ended;
@@ -97,11 +97,11 @@ public partial class BrokerTests(LiveCluster live)
     [Fact]
     public async Task Run_has_the_ready_line_and_the_exit_codes_of_the_broker()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await Samples.BrokerYamlAsync(scene);
         var broker = scene.Shell.Start("broker run --set node.id=7");
 
-        var ready = ReadyLine().Match(await broker.SaysAsync("startup="));
+        var ready = ReadyLine().Match(await broker.WaitForTextAsync("startup="));
         await live.WithoutBroker().DoAsync($"topic list -b {ready.Groups[1].Value}");
 
         (await broker.InterruptAsync()).Expect(ExitCode.Success);

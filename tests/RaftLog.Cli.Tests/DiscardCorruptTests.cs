@@ -34,7 +34,7 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         (await shell.RunAsync(Command, "n\n")).Fails(ExitCode.Failed, "transaction marker", "FIRST-OFFSET", $"Continue on {shell.Variables["RAFTLOG_ADMIN_URL"]}/?");
         shell.IsTerminal = false;
 
-        var explained = await Explained.UntilAsync(shell, "partition orders/0 --for 100ms", static seen => seen.Codes.Contains("damaged"));
+        var explained = await ExplainOutput.UntilAsync(shell, "partition orders/0 --for 100ms", static seen => seen.Codes.Contains("damaged"));
         Assert.Contains($"raftlog {Command}", explained.Causes.Select(static cause => cause.GetProperty("command").GetString()));
         Assert.StartsWith("Discarded 1 corrupt range", (await shell.DoAsync($"{Command} --yes")).Out, StringComparison.Ordinal);
 
@@ -51,17 +51,17 @@ public sealed class DiscardCorruptTests(LiveCluster live) : IDisposable
         var shell = ShellOf(cluster);
         var consumer = shell.Start("consume orders");
 
-        var refusal = await shell.UntilAsync($"{Command} --yes -o json", static outcome => outcome.Error.Contains("Start broker 3", StringComparison.Ordinal));
+        var rejection = await shell.UntilAsync($"{Command} --yes -o json", static outcome => outcome.Error.Contains("Start broker 3", StringComparison.Ordinal));
         await consumer.InterruptAsync();
 
-        var range = Assert.Single(Assert.Single(refusal.Fails(ExitCode.Conflict, "Nothing was discarded.").Items).GetProperty("ranges").EnumerateArray());
+        var range = Assert.Single(Assert.Single(rejection.Fails(ExitCode.Conflict, "Nothing was discarded.").Items).GetProperty("ranges").EnumerateArray());
         Assert.Equal(("awaitingReplicas", 3), (range.GetProperty("state").GetString(), range.GetProperty("awaitedBrokers")[0].GetInt32()));
     }
 
     [Fact]
     public async Task It_needs_a_partition_that_exists()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         (await scene.RunAsync("topic discard-corrupt orders")).Fails(ExitCode.UsageError, "--partition is missing");
         (await scene.RunAsync("topic discard-corrupt orders -p 3")).Fails(ExitCode.NotFound, "no partition 3");

@@ -32,7 +32,7 @@ public class EveryVerbTests(LiveCluster live)
     [Theory]
     [MemberData(nameof(Examples))]
     [Slow(SlowBecause.Exhaustive)]
-    public async Task The_example_runs_and_answers_people(string verb, string example)
+    public async Task The_example_runs_and_prints_human_readable_output(string verb, string example)
     {
         var outcome = await RunAsync(verb, example);
 
@@ -64,7 +64,7 @@ public class EveryVerbTests(LiveCluster live)
     [MemberData(nameof(Verbs))]
     public async Task Wrong_use_ends_with_2(string verb)
     {
-        var outcome = await FirstExample(verb, new Scene(live), live.WithoutBroker(), "--no-such-option");
+        var outcome = await FirstExample(verb, new CliScenario(live), live.WithoutBroker(), "--no-such-option");
 
         AssertFails(outcome, ExitCode.UsageError);
         Assert.Contains($"raftlog {verb} --help", outcome.Error, StringComparison.Ordinal);
@@ -73,16 +73,16 @@ public class EveryVerbTests(LiveCluster live)
     [Theory]
     [MemberData(nameof(VerbsOfClusters))]
     public async Task Without_a_broker_it_ends_with_3(string verb) =>
-        AssertFails(await FirstExample(verb, new Scene(live), live.WithoutBroker()), ExitCode.CannotConnect);
+        AssertFails(await FirstExample(verb, new CliScenario(live), live.WithoutBroker()), ExitCode.CannotConnect);
 
     [Theory]
     [MemberData(nameof(VerbsOfClusters))]
     public async Task Without_permission_it_ends_with_4_or_shows_nothing(string verb)
     {
         var hides = VerbTraits.Of(verb).HidesWhatIsForbidden;
-        var scene = hides ? await Scene.SetAsync(live) : new Scene(live);
+        var scene = hides ? await CliScenario.SetAsync(live) : new CliScenario(live);
 
-        var outcome = await FirstExample(verb, scene, live.Stranger());
+        var outcome = await FirstExample(verb, scene, live.UnauthorizedUser());
 
         if (hides) Assert.DoesNotMatch(scene.Own("orders|billing"), outcome.Expect(ExitCode.Success).Out);
         else AssertFails(outcome, ExitCode.NotAuthorized);
@@ -103,7 +103,7 @@ public class EveryVerbTests(LiveCluster live)
 
     private static IEnumerable<Verb> Below(Command command) => command is Verb verb ? [verb] : command.Subcommands.Where(static c => !c.Hidden).SelectMany(Below);
 
-    private static Task<Outcome> FirstExample(string verb, Scene scene, Shell shell, params string[] more) =>
+    private static Task<Outcome> FirstExample(string verb, CliScenario scene, Shell shell, params string[] more) =>
         Example.Of(scene.Own(All[verb].Examples[0])).Start(shell, [.. VerbTraits.Of(verb).More, "-o", "json", .. more]).Ended;
 
     private static void AssertFails(Outcome outcome, ExitCode exitCode) =>
@@ -114,7 +114,7 @@ public class EveryVerbTests(LiveCluster live)
         var traits = VerbTraits.Of(verb);
         await using var own = traits.OwnBrokers > 0 ? await LiveCluster.StartAsync(traits.OwnBrokers) : null;
         var hasGroup = example.Contains("billing", StringComparison.Ordinal) || verb.StartsWith("group", StringComparison.Ordinal);
-        var scene = traits.IsLocal ? new Scene(live) : await Scene.SetAsync(own ?? live, hasGroup);
+        var scene = traits.IsLocal ? new CliScenario(live) : await CliScenario.SetAsync(own ?? live, hasGroup);
         await using var prepared = traits.Prepare is null ? null : await traits.Prepare(scene);
         await scene.SettleAsync();
 
@@ -123,7 +123,7 @@ public class EveryVerbTests(LiveCluster live)
 
         // These refuse while a broker is behind or fenced, which a busy machine brings about for a moment.
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
-        var deadline = DateTime.UtcNow + RunningCommand.Patience;
+        var deadline = DateTime.UtcNow + RunningCommand.WaitTimeout;
         while (verb.StartsWith("cluster ", StringComparison.Ordinal) && (await command.Ended).ExitCode == ExitCode.Conflict && DateTime.UtcNow < deadline)
         {
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
@@ -131,7 +131,7 @@ public class EveryVerbTests(LiveCluster live)
         }
 
         if (traits.RunsUntilItSays is null) return (await command.Ended).Expect(ExitCode.Success);
-        await command.SaysAsync(traits.RunsUntilItSays);
+        await command.WaitForTextAsync(traits.RunsUntilItSays);
         var outcome = await command.InterruptAsync();
         return outcome.ExitCode == ExitCode.Interrupted ? outcome : outcome.Expect(ExitCode.Success);
     }

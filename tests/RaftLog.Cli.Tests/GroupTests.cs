@@ -8,7 +8,7 @@ public class GroupTests(LiveCluster live)
     [Fact]
     public async Task Lag_is_what_is_left_in_each_partition()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
         await scene.DoAsync("produce orders -p 2", "a\nb\n");
 
         string[] expected = ["GROUP TOPIC PARTITION COMMITTED END LAG CLIENT", "billing orders 0 1 2 1 -", "billing orders 1 1 2 1 -", "billing orders 2 1 4 3 -"];
@@ -21,7 +21,7 @@ public class GroupTests(LiveCluster live)
     [Fact]
     public async Task The_lag_of_those_who_have_never_committed_is_not_known()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await Samples.WorkerAsync(scene);
 
         var group = (await scene.DoAsync("group describe billing -o json")).Item;
@@ -33,10 +33,10 @@ public class GroupTests(LiveCluster live)
     [Fact]
     public async Task A_member_without_partitions_has_no_lag()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
-        await using var one = Explaining.Beside.Member(scene, scene.Orders, "one", Explaining.Beside.Reads());
-        await using var other = Explaining.Beside.Member(scene, scene.Orders, "other", Explaining.Beside.Reads());
+        await using var one = Explaining.BackgroundProgram.Member(scene, scene.Orders, "one", Explaining.BackgroundProgram.Reads());
+        await using var other = Explaining.BackgroundProgram.Member(scene, scene.Orders, "other", Explaining.BackgroundProgram.Reads());
 
         var outcome = await scene.Shell.UntilAsync(
             scene.Own("group describe billing -o json"),
@@ -51,9 +51,9 @@ public class GroupTests(LiveCluster live)
     [Fact]
     public async Task Seek_shows_its_effect_and_stays_within_the_partitions()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
 
-        var preview = await scene.DoAsync($"group seek billing --to {DisplayFormat.Time(Scene.Dawn.AddHours(1))} --dry-run");
+        var preview = await scene.DoAsync($"group seek billing --to {DisplayFormat.Time(CliScenario.Dawn.AddHours(1))} --dry-run");
         Assert.Equal(
             ["Would reset the offsets of group billing in 3 partitions, skipping 0 records and reprocessing 2.", "TOPIC PARTITION FROM TO SKIPPED REPEATED", "orders 0 1 1 0 0", "orders 1 1 0 0 1", "orders 2 1 0 0 1"],
             preview.Rows.Select(row => row.Replace(scene.Billing, "billing", StringComparison.Ordinal).Replace(scene.Orders, "orders", StringComparison.Ordinal)));
@@ -64,9 +64,9 @@ public class GroupTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Seek_makes_a_group_only_when_it_is_told_the_topic()
+    public async Task Seek_creates_a_group_only_when_given_the_topic()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         (await scene.RunAsync("group seek billing --to end --yes")).Fails(ExitCode.NotFound);
         await scene.DoAsync("group seek billing --to end -t orders --yes");
@@ -77,7 +77,7 @@ public class GroupTests(LiveCluster live)
     [Fact]
     public async Task A_group_with_a_member_is_neither_moved_nor_deleted_until_that_is_removed()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
         await Samples.WorkerAsync(scene);
 
         Assert.Equal("worker-1", (await scene.DoAsync("group describe billing -o json")).Item.GetProperty("members")[0].GetProperty("instance").GetString());

@@ -11,7 +11,7 @@ public class MetadataTests(LiveCluster live)
     [Fact]
     public async Task Recovery_needs_confirmation_and_can_be_repeated()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await Samples.DataAsync(scene);
         var before = StorageTests.Fingerprint(scene);
 
@@ -38,7 +38,7 @@ public class MetadataTests(LiveCluster live)
     [Fact]
     public async Task Copies_are_listed_best_first_with_the_partitions_that_each_would_lose()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await Samples.DataAsync(scene);
         CopyNode(scene, "older");
         var (dev, client) = await Samples.StartDevAsync(live, scene.Shell);
@@ -64,7 +64,7 @@ public class MetadataTests(LiveCluster live)
     [Fact]
     public async Task Directories_of_two_clusters_are_not_compared()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await Samples.DataAsync(scene);
         Directory.Move(Path.Combine(scene.Shell.Folder, ".raftlog", "node-1"), Path.Combine(scene.Shell.Folder, "other"));
         await Samples.DataAsync(scene);
@@ -74,7 +74,7 @@ public class MetadataTests(LiveCluster live)
 
     private static string? Text(JsonElement item, string name) => item.GetProperty(name).GetString();
 
-    private static void CopyNode(Scene scene, string name)
+    private static void CopyNode(CliScenario scene, string name)
     {
         var node = Path.Combine(scene.Shell.Folder, ".raftlog", "node-1");
         foreach (var file in Directory.GetFiles(node, "*", SearchOption.AllDirectories))

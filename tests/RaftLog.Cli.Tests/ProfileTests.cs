@@ -12,7 +12,7 @@ public class ProfileTests(LiveCluster live)
         shell.Write("secret", LiveCluster.Password);
         await shell.DoAsync($"profile add live -b {live.LoginServers} --sasl-user admin --sasl-password-file secret --use");
 
-        await shell.DoAsync($"topic create {Scene.Unique("profile")}");
+        await shell.DoAsync($"topic create {CliScenario.Unique("profile")}");
 
         var saved = await File.ReadAllTextAsync(Path.Combine(shell.Folder, "raftlog", "profiles.yaml"), TestContext.Current.CancellationToken);
         Assert.Contains(Path.Combine(shell.Folder, "secret"), saved, StringComparison.Ordinal);
@@ -24,7 +24,7 @@ public class ProfileTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Flags_come_first_and_the_login_of_the_current_profile_goes_to_no_other_cluster()
+    public async Task Flags_take_precedence_and_profile_credentials_go_to_no_other_cluster()
     {
         var shell = Bare();
         await shell.DoAsync("profile add one -b one.example --sasl-user first --use");
@@ -50,7 +50,7 @@ public class ProfileTests(LiveCluster live)
     [InlineData("--sasl-user admin", true)]
     public async Task A_second_cluster_is_not_shown_the_password_of_the_first(string login, bool isTried)
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.CreateAsync(scene.Payments);
         await scene.DoAsync($"profile add second -b {live.LoginServers} {login}");
 
@@ -77,7 +77,7 @@ public class ProfileTests(LiveCluster live)
     [InlineData("profiles: [a]\n", "profiles.yaml:1:11: expected a mapping")]
     [InlineData("profiles: {a\n", "profiles.yaml:")]
     [InlineData("current: a\nprofiles:\n  a: { tls: maybe }\n", "tls (from profile a) is 'maybe'")]
-    public async Task A_mistake_in_the_file_is_told_with_its_place(string text, string reason)
+    public async Task A_mistake_in_the_file_is_reported_with_its_location(string text, string reason)
     {
         var shell = Bare();
         shell.Write("raftlog/profiles.yaml", text);

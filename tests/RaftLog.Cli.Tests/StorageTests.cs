@@ -26,7 +26,7 @@ public class StorageTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Damage_is_told_from_what_a_crash_leaves()
+    public async Task Corruption_is_distinguished_from_a_torn_write()
     {
         var scene = await StoppedAsync();
         var segment = Directory.GetFiles(scene.Shell.Folder, "*.log", SearchOption.AllDirectories).Single(path => path.Contains(scene.Orders, StringComparison.Ordinal));
@@ -57,7 +57,7 @@ public class StorageTests(LiveCluster live)
     [Fact]
     public async Task Logs_that_were_rolled_and_trimmed_are_sound_until_a_segment_is_missing()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         var (dev, client) = await Samples.StartDevAsync(live, scene.Shell);
         await client.DoAsync($"topic create {scene.Orders} gone -c segment.bytes=1MiB");
         for (var i = 0; i < 5; i++) await client.DoAsync($"produce {scene.Orders}", new string('x', 700_000));
@@ -75,15 +75,15 @@ public class StorageTests(LiveCluster live)
     private static IEnumerable<string?> ValuesOf(Outcome dump) =>
         dump.Items.SelectMany(static entry => entry.GetProperty("records").EnumerateArray()).Select(static record => record.GetProperty("value").GetString());
 
-    internal static string[] Fingerprint(Scene scene) =>
+    internal static string[] Fingerprint(CliScenario scene) =>
     [
         .. Directory.GetFileSystemEntries(scene.Shell.Folder, "*", SearchOption.AllDirectories).Order()
             .Select(static path => $"{path} {File.GetLastWriteTimeUtc(path):O} {(File.Exists(path) ? Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path))) : "")}"),
     ];
 
-    private async Task<Scene> StoppedAsync()
+    private async Task<CliScenario> StoppedAsync()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await Samples.DataAsync(scene);
         return scene;
     }

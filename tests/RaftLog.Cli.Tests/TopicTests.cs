@@ -6,7 +6,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task A_topic_is_created_as_it_was_asked_for_and_only_once()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
 
         await scene.DoAsync("topic create payments --dry-run");
         await scene.DoAsync("topic create payments -p 2 -r 2 -c retention.ms=7d -c cleanup.policy=compact,delete");
@@ -20,7 +20,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task Describe_has_offsets_replicas_and_sizes()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         var topic = (await scene.Shell.UntilAsync($"topic describe {scene.Orders} -o json", static outcome => !outcome.Out.Contains("null", StringComparison.Ordinal))).Item;
 
@@ -35,7 +35,7 @@ public class TopicTests(LiveCluster live)
     public async Task Describe_shows_the_rest_when_a_partition_has_no_leader()
     {
         await using var own = await LiveCluster.StartAsync(3);
-        var scene = new Scene(own);
+        var scene = new CliScenario(own);
         await scene.DoAsync("topic create orders -p 3 -r 1");
 
         await own.Cluster[3].StopAsync();
@@ -47,7 +47,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task Configs_are_set_together_or_not_at_all_and_unset()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         (await scene.RunAsync("topic config set orders retention.ms=1s")).Fails(ExitCode.UsageError, "may delete records", "--yes");
         (await scene.RunAsync("topic config set orders max.message.bytes=2MiB retention.ms=soon --yes")).Fails(ExitCode.Failed, "INVALID_CONFIG");
@@ -62,7 +62,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task Partitions_only_grow()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         await scene.DoAsync("topic partitions orders --total 5 --yes");
 
@@ -72,8 +72,8 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task Trim_deletes_what_its_preview_shows()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        var line = $"topic trim orders --before {DisplayFormat.Time(Scene.Dawn.AddHours(4))} -p 0 -p 1";
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var line = $"topic trim orders --before {DisplayFormat.Time(CliScenario.Dawn.AddHours(4))} -p 0 -p 1";
 
         Assert.Equal([$"Would delete 3 records of topic {scene.Orders}.", "PARTITION START NEW-START RECORDS", "0 0 2 2", "1 0 1 1"], (await scene.DoAsync($"{line} --dry-run")).Rows);
         await scene.DoAsync($"{line} --yes");
@@ -85,7 +85,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task A_misspelt_name_among_several_deletes_nothing()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         (await scene.RunAsync("topic delete orders payments --yes")).Fails(ExitCode.NotFound, scene.Payments);
 
@@ -95,7 +95,7 @@ public class TopicTests(LiveCluster live)
     [Fact]
     public async Task A_copy_in_another_cluster_has_the_same_records_in_the_same_partitions()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync("produce orders -f json", """{"key": "gone", "value": null, "headers": {"why": "asked"}}""");
         var (dev, there) = await Samples.StartDevAsync(live, scene.Shell, "--ephemeral");
         await there.DoAsync($"topic create {scene.Orders} -p 3");

@@ -50,7 +50,7 @@ public class UseTests(LiveCluster live)
     [Fact]
     public async Task Nothing_is_destroyed_without_a_yes()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         (await scene.RunAsync("topic delete orders", "y\n")).Fails(ExitCode.UsageError, "stdin is not a terminal", "--yes");
         Assert.StartsWith($"Would delete topic {scene.Orders}", (await scene.DoAsync("topic delete orders --dry-run --yes")).Out, StringComparison.Ordinal);
@@ -65,7 +65,7 @@ public class UseTests(LiveCluster live)
     [Fact]
     public async Task One_failure_among_many_ends_with_1_and_the_others_are_done()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         var outcome = (await scene.RunAsync("topic create orders payments -o json")).Fails(ExitCode.Failed, "TOPIC_ALREADY_EXISTS", "1 of 2 changes failed");
 
@@ -74,7 +74,7 @@ public class UseTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_broker_that_never_answers_ends_it_by_timeout_or_by_interrupt()
+    public async Task A_broker_that_never_responds_ends_it_by_timeout_or_by_interrupt()
     {
         using var silent = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         silent.Start();
@@ -91,8 +91,8 @@ public class UseTests(LiveCluster live)
         shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
         shell.Write("secret.txt", LiveCluster.Password + "\r\n", System.Text.Encoding.Unicode);
 
-        var refused = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
-        Assert.DoesNotContain("not-the-password", refused.Error, StringComparison.Ordinal);
+        var rejected = (await shell.RunAsync("topic list -v")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to", "sasl-user: admin (from RAFTLOG_SASL_USER)", "Check --sasl-mechanism");
+        Assert.DoesNotContain("not-the-password", rejected.Error, StringComparison.Ordinal);
         await shell.DoAsync("topic list --sasl-password-file secret.txt");
         shell.Variables.Remove("RAFTLOG_SASL_PASSWORD");
         shell.IsTerminal = true;

@@ -45,7 +45,7 @@ public sealed class BatchHandlerTests
             maxRecords,
             batch => Has(batch, "poison") ? throw new IOException() : Has(batch, "duplicate") ? throw new ArgumentException("duplicate") : journal.WriteAll(batch),
             static o => (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer, o.RetryRules) =
-                ("orders.dlq", 2, new PickyDeserializer(), [RetryRule.Skip<ArgumentException>()])))
+                ("orders.dlq", 2, new FailingDeserializer(), [RetryRule.Skip<ArgumentException>()])))
         {
             await journal.HasAsync("f");
         }

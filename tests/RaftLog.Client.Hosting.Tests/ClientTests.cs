@@ -75,7 +75,7 @@ public sealed class ClientTests
         builder.Services.AddHostedService(_ => new Starting(() => started = true));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
         Assert.Equal(
             [
@@ -85,7 +85,7 @@ public sealed class ClientTests
                 "RaftLog:Sasl:Mechanism: 'Scram' is not a valid mechanism. Write one of ScramSha512, ScramSha256, Plain, OAuthBearer.",
                 "RaftLog:Tls:Enabled: 'yes' is neither true nor false.",
             ],
-            refusal.Failures.Order());
+            rejection.Failures.Order());
         Assert.False(started);
     }
 
@@ -104,16 +104,16 @@ public sealed class ClientTests
     [InlineData("""{ "BootstrapServers": null }""", "RaftLog:BootstrapServers: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "BootstrapServers": ["node1", ""] }""", "RaftLog:BootstrapServers:1: has no value. Write one, or leave the key out.")]
     [InlineData("""{ "BootstrapServers": { "node1": 9092 } }""", "RaftLog:BootstrapServers: must be a string or a list of strings. Write node1:9092,node2:9092.")]
-    public async Task What_has_no_meaning_in_its_place_ends_the_start(string section, string fault)
+    public async Task A_misplaced_setting_fails_startup(string section, string fault)
     {
         var builder = Application([]);
         builder.Configuration.AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes($$"""{ "RaftLog": {{section}} }""")));
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal([fault], refusal.Failures);
+        Assert.Equal([fault], rejection.Failures);
     }
 
     [Theory]
@@ -156,9 +156,9 @@ public sealed class ClientTests
         builder.Services.AddRaftLog(builder.Configuration.GetSection("RaftLog"));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("RaftLog: Sasl.Mechanism is ScramSha512, so Sasl.Username must be set.", refusal.Message);
+        Assert.Equal("RaftLog: Sasl.Mechanism is ScramSha512, so Sasl.Username must be set.", rejection.Message);
     }
 
     [Fact]
@@ -168,9 +168,9 @@ public sealed class ClientTests
         builder.Services.AddRaftLog(builder.Configuration.GetSection("Raftlgo"));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Raftlgo: the configuration has no such section. Add it with a BootstrapServers.", refusal.Message);
+        Assert.Equal("Raftlgo: the configuration has no such section. Add it with a BootstrapServers.", rejection.Message);
     }
 
     [Fact]
@@ -180,9 +180,9 @@ public sealed class ClientTests
         builder.Services.AddRaftLog(static _ => { }).AddProducer<string, Uri>();
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.StartsWith("AddProducer<String, Uri>: There is no default serde for Uri: set ValueSerializer", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith("AddProducer<String, Uri>: There is no default serde for Uri: set ValueSerializer", rejection.Message, StringComparison.Ordinal);
     }
 
     private static HostApplicationBuilder Application(Dictionary<string, string?> configuration)

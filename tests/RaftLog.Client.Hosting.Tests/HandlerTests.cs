@@ -129,7 +129,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_topic_that_does_not_exist_is_told_until_it_does()
+    public async Task A_topic_that_does_not_exist_is_reported_until_it_does()
     {
         await using var broker = await StartBrokerAsync();
         var journal = new Journal();
@@ -143,7 +143,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_dead_letter_topic_that_does_not_exist_is_told_before_a_record_needs_it()
+    public async Task A_dead_letter_topic_that_does_not_exist_is_reported_before_a_record_needs_it()
     {
         await using var broker = await StartBrokerAsync();
         var log = new RecordingLogs();
@@ -252,7 +252,7 @@ public sealed class HandlerTests
     }
 
     [Fact]
-    public async Task A_handler_that_asks_for_a_producer_that_nobody_added_is_told_how_to_add_it()
+    public async Task Resolving_an_unregistered_producer_explains_how_to_register_it()
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddRaftLog("eu", static _ => { })
@@ -260,9 +260,9 @@ public sealed class HandlerTests
             .AddHandler<Forwarding, string, string>(static o => (o.GroupId, o.Topics) = ("billing", ["orders"]));
         using var host = builder.Build();
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
+        var rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync(Cancel));
 
-        Assert.Equal("Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().", refusal.Message);
+        Assert.Equal("Forwarding requires a Producer<String, String>, but none is registered. Call AddRaftLog(\"eu\", …).AddProducer<String, String>().", rejection.Message);
     }
 
     private static async Task<EmbeddedBroker> StartBrokerAsync(params string[] values)

@@ -42,7 +42,7 @@ public sealed class MiddlewareTests
             .AddMiddleware<ActsOnValue>()
             .AddExactlyOnceHandler<Application.Transform, string, string>(static o => Application.Configure(o, static o =>
             {
-                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new PickyDeserializer());
+                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new FailingDeserializer());
                 o.RetryRules = [RetryRule.DeadLetter<NotSupportedException>(), RetryRule.Skip<FormatException>()];
             }))
             .Services.AddSingleton(work)))

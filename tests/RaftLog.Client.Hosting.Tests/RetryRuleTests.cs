@@ -23,7 +23,7 @@ public sealed class RetryRuleTests
             },
             static o =>
             {
-                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new PickyDeserializer());
+                (o.DeadLetterTopic, o.AttemptsMax, o.ValueDeserializer) = ("orders.dlq", 2, new FailingDeserializer());
                 o.RetryRules =
                 [
                     RetryRule.Skip<TimeoutException>(static _ => throw new NotSupportedException()),
@@ -105,7 +105,7 @@ public sealed class RetryRuleTests
         await using var application = await Application.StartAsync(
             broker.BootstrapServers,
             journal.Write,
-            static o => (o.ValueDeserializer, o.UnreadableMax, o.RetryRules) = (new PickyDeserializer(), 1, [RetryRule.Skip<FormatException>()]));
+            static o => (o.ValueDeserializer, o.UnreadableMax, o.RetryRules) = (new FailingDeserializer(), 1, [RetryRule.Skip<FormatException>()]));
 
         await Waiting.UntilAsync(async () =>
             (await application.CheckHealthAsync()).Description!.Contains("is stalled at offset 1, which cannot be deserialized", StringComparison.Ordinal));

@@ -51,8 +51,8 @@ public sealed class TelemetryTests
         Assert.Equal((ActivityKind.Producer, ActivityKind.Consumer), (send.Kind, processed.Kind));
         Assert.Equal(send.SpanId, Assert.Single(processed.Links).Context.SpanId);
         Assert.Equal((ActivityStatusCode.Error, "System.TimeoutException"), (failed.Status, failed.GetTagItem("error.type")));
-        var refused = Assert.Single(spans, static s => s.DisplayName == "create not a topic");
-        Assert.Equal((ActivityStatusCode.Error, "INVALID_TOPIC_EXCEPTION"), (refused.Status, refused.GetTagItem("error.type")));
+        var rejected = Assert.Single(spans, static s => s.DisplayName == "create not a topic");
+        Assert.Equal((ActivityStatusCode.Error, "INVALID_TOPIC_EXCEPTION"), (rejected.Status, rejected.GetTagItem("error.type")));
         Assert.Equal(
             [
                 ("messaging.client.id", "raftlog"), ("messaging.destination.name", "traced"), ("messaging.destination.partition.id", "0"), ("messaging.kafka.offset", 0L),

@@ -20,7 +20,7 @@ public class ProblemTests
     }
 
     [Fact]
-    public void Each_partition_is_needed_so_one_that_cannot_get_better_is_told()
+    public void A_permanent_partition_error_takes_precedence_over_a_retriable_one()
     {
         var passing = new Problem(ErrorCode.NotLeaderOrFollower);
         var final = new Problem(ErrorCode.OffsetOutOfRange);

@@ -13,10 +13,10 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_finds_its_cluster_behind_any_address_that_answers()
+    public async Task A_client_finds_its_cluster_behind_any_address_that_responds()
     {
         using var deaf = Deaf();
-        await using var client = broker.Connect(o => o.BootstrapServers = $"{deaf.LocalEndPoint}, {broker.Door.Address}");
+        await using var client = broker.Connect(o => o.BootstrapServers = $"{deaf.LocalEndPoint}, {broker.Proxy.Address}");
 
         await client.ConnectAsync(Ct);
 
@@ -37,32 +37,32 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Requests_on_one_connection_do_not_wait_for_answers()
+    public async Task Requests_on_one_connection_do_not_wait_for_responses()
     {
         await using var client = broker.Connect();
         await client.ConnectAsync(Ct);
-        broker.Door.Plan(ApiKey.Metadata, Fault.HoldAnswer);
-        var before = broker.Door.Requests[ApiKey.Metadata];
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer);
+        var before = broker.Proxy.Requests[ApiKey.Metadata];
 
         var calls = Enumerable.Range(0, 3).Select(_ => client.Calls.RequestAnyAsync<MetadataRequest, MetadataResponse>(
             client.Metadata.View, new MetadataRequest { Topics = [] }, TimeSpan.FromMinutes(1), Ct)).ToList();
-        while (broker.Door.Requests[ApiKey.Metadata] < before + 3) await Task.Yield();
+        while (broker.Proxy.Requests[ApiKey.Metadata] < before + 3) await Task.Yield();
 
         Assert.DoesNotContain(calls, static c => c.IsCompleted);
-        broker.Door.LetGo();
-        foreach (var answer in await Task.WhenAll(calls)) answer.Dispose();
+        broker.Proxy.ReleaseHeldResponses();
+        foreach (var response in await Task.WhenAll(calls)) response.Dispose();
     }
 
     [Fact]
-    public async Task A_connection_whose_opening_gets_no_answer_is_given_up_for_another()
+    public async Task A_connection_whose_opening_gets_no_response_is_given_up_for_another()
     {
         await using var client = broker.Connect(static o => (o.ConnectTimeout, o.RequestTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)));
-        broker.Door.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
 
         await client.Admin.CreateTopicAsync(new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 }, ct: Ct);
 
         Assert.NotNull(client.ClusterId);
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_port_that_takes_connections_and_says_nothing_is_told_as_that()
+    public async Task A_port_that_accepts_connections_but_never_responds_is_reported()
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
@@ -104,15 +104,15 @@ public abstract class RaftLogClientTests(BrokerUnderTest broker)
     {
         using var silent = Silent();
         var clock = new FakeTimeProvider();
-        await using var client = broker.Connect(o => (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Door.Address}", clock));
-        var before = broker.Door.Requests.GetValueOrDefault(ApiKey.ApiVersions);
-        broker.Door.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
+        await using var client = broker.Connect(o => (o.BootstrapServers, o.TimeProvider) = ($"{silent.LocalEndpoint},{broker.Proxy.Address}", clock));
+        var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions);
+        broker.Proxy.Plan(ApiKey.ApiVersions, Fault.HoldAnswer);
 
         var connecting = client.ConnectAsync(Ct);
         clock.Advance(TimeSpan.FromSeconds(2));
-        await TestCluster.EventuallyAsync(() => broker.Door.Requests.GetValueOrDefault(ApiKey.ApiVersions) > before);
+        await TestCluster.EventuallyAsync(() => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ApiVersions) > before);
         clock.Advance(TimeSpan.FromSeconds(9));
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
         await connecting;
 
         Assert.NotNull(client.ClusterId);

@@ -25,9 +25,9 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
     {
         await Client.CreateTopicAsync(broker.Bootstrap, "once");
 
-        var refused = await Assert.ThrowsAsync<CreateTopicsException>(() => Client.CreateTopicAsync(broker.Bootstrap, "once"));
+        var rejected = await Assert.ThrowsAsync<CreateTopicsException>(() => Client.CreateTopicAsync(broker.Bootstrap, "once"));
 
-        Assert.Equal(ErrorCode.TopicAlreadyExists, Assert.Single(refused.Results).Error.Code);
+        Assert.Equal(ErrorCode.TopicAlreadyExists, Assert.Single(rejected.Results).Error.Code);
     }
 
     [Fact]
@@ -52,9 +52,9 @@ public sealed class AdminTests(HostedBroker broker) : IClassFixture<HostedBroker
         await Client.CreateTopicAsync(broker.Bootstrap, "refuses-config");
         using var admin = Client.Admin(broker.Bootstrap);
 
-        var refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => AlterAsync(admin, "refuses-config", Set("retention.sm", "1")));
+        var rejected = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => AlterAsync(admin, "refuses-config", Set("retention.sm", "1")));
 
-        Assert.Equal(ErrorCode.InvalidConfig, Assert.Single(refused.Results).Error.Code);
+        Assert.Equal(ErrorCode.InvalidConfig, Assert.Single(rejected.Results).Error.Code);
     }
 
     [Fact]

@@ -64,8 +64,8 @@ public sealed class ReadingTests(HostedBroker broker) : IClassFixture<HostedBrok
         var reset = Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50, configure: c => c.AutoOffsetReset = AutoOffsetReset.Earliest);
         Assert.Equal(Records, reset.Count);
 
-        var refused = Assert.Throws<ConsumeException>(() => Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50));
-        Assert.Equal(ErrorCode.Local_AutoOffsetReset, refused.Error.Code);
+        var rejected = Assert.Throws<ConsumeException>(() => Client.ReadToEnd(broker.Bootstrap, "past-end", from: Records + 50));
+        Assert.Equal(ErrorCode.Local_AutoOffsetReset, rejected.Error.Code);
     }
 
     [Fact]

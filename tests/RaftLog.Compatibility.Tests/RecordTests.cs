@@ -52,11 +52,11 @@ public sealed class RecordTests(HostedBroker broker) : IClassFixture<HostedBroke
         new Random(7).NextBytes(largest);
 
         await producer.ProduceAsync("large", new Message<byte[]?, byte[]?> { Value = largest }, TestContext.Current.CancellationToken);
-        var refused = await Assert.ThrowsAsync<ProduceException<byte[]?, byte[]?>>(() =>
+        var rejected = await Assert.ThrowsAsync<ProduceException<byte[]?, byte[]?>>(() =>
             producer.ProduceAsync("large", new Message<byte[]?, byte[]?> { Value = new byte[MessageBytesMax] }, TestContext.Current.CancellationToken));
         await producer.ProduceAsync("large", new Message<byte[]?, byte[]?> { Value = [2] }, TestContext.Current.CancellationToken);
 
-        Assert.Equal(ErrorCode.MsgSizeTooLarge, refused.Error.Code);
+        Assert.Equal(ErrorCode.MsgSizeTooLarge, rejected.Error.Code);
         var read = Client.ReadToEnd(broker.Bootstrap, "large");
         Assert.Equal(2, read.Count);
         Assert.True(largest.AsSpan().SequenceEqual(read[0].Message.Value), "the largest value came back changed");

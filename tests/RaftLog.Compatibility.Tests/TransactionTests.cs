@@ -29,10 +29,10 @@ public sealed class TransactionTests(HostedBroker broker) : IClassFixture<Hosted
 
         using var successor = Producer("fenced");
         await WriteAsync(successor, "fenced", "successor");
-        var refused = Assert.Throws<KafkaException>(() => zombie.CommitTransaction(Client.WaitMax));
+        var rejected = Assert.Throws<KafkaException>(() => zombie.CommitTransaction(Client.WaitMax));
         successor.CommitTransaction(Client.WaitMax);
 
-        Assert.Equal(ErrorCode.Local_Fenced, refused.Error.Code);
+        Assert.Equal(ErrorCode.Local_Fenced, rejected.Error.Code);
         Assert.Equal(["2 successor"], Read("fenced", IsolationLevel.ReadCommitted));
     }
 
@@ -53,13 +53,13 @@ public sealed class TransactionTests(HostedBroker broker) : IClassFixture<Hosted
     }
 
     [Fact]
-    public void A_timeout_above_the_brokers_limit_is_refused_for_good()
+    public void A_timeout_above_the_brokers_limit_is_rejected_permanently()
     {
         using var producer = Client.Producer(broker.Bootstrap, static c => (c.TransactionalId, c.TransactionTimeoutMs) = ("patient", 3_600_000));
 
-        var refused = Assert.Throws<KafkaException>(() => producer.InitTransactions(Client.WaitMax));
+        var rejected = Assert.Throws<KafkaException>(() => producer.InitTransactions(Client.WaitMax));
 
-        Assert.Equal((ErrorCode.InvalidTransactionTimeout, true), (refused.Error.Code, refused.Error.IsFatal));
+        Assert.Equal((ErrorCode.InvalidTransactionTimeout, true), (rejected.Error.Code, rejected.Error.IsFatal));
     }
 
     private static async Task WriteAsync(IProducer<byte[]?, byte[]?> producer, string topic, string value)

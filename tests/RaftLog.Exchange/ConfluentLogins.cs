@@ -47,8 +47,8 @@ internal static class ConfluentLogins
         // librdkafka does not send a token that it knows to have expired, so it is handed this one with another date.
         using var http = new HttpClient();
         using var form = new FormUrlEncodedContent([new("grant_type", "client_credentials"), new("client_id", user)]);
-        using var answer = await http.PostAsync(new Uri(secret), form);
-        using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var response = await http.PostAsync(new Uri(secret), form);
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         var token = json.RootElement.GetProperty("access_token").GetString();
         var end = DateTimeOffset.UtcNow.AddHours(1).ToUnixTimeMilliseconds();
         return new ProducerBuilder<Null, string>(config).SetOAuthBearerTokenRefreshHandler((client, _) => client.OAuthBearerSetToken(token, end, user));
@@ -57,15 +57,15 @@ internal static class ConfluentLogins
     /// <summary>librdkafka tells the error handler of a refusal, and keeps the record for its next try.</summary>
     private static async Task<string> WriteAsync(ProducerBuilder<Null, string> builder, string? file)
     {
-        var refusal = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var rejection = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var producer = builder
             .SetLogHandler(static (_, _) => { })
             .SetErrorHandler((_, error) =>
             {
-                if (error.Code == Confluent.Kafka.ErrorCode.Local_Authentication) refusal.TrySetResult($"{error.Code}: {error.Reason}");
+                if (error.Code == Confluent.Kafka.ErrorCode.Local_Authentication) rejection.TrySetResult($"{error.Code}: {error.Reason}");
             })
             .Build();
-        return await await Task.WhenAny(refusal.Task, KeepWritingAsync(producer, file));
+        return await await Task.WhenAny(rejection.Task, KeepWritingAsync(producer, file));
     }
 
     private static async Task<string> KeepWritingAsync(IProducer<Null, string> producer, string? file)

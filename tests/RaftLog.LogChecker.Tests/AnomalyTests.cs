@@ -111,14 +111,14 @@ public class AnomalyTests
         ]);
 
     [Fact]
-    public void Answers_that_were_under_way_may_be_old() => Clean(
+    public void Responses_that_were_in_flight_may_be_old() => Clean(
         [
             Sent(1, 0, 10), EndAsked(1, 0), Acknowledged(1, 0, 10, 0), EndTold(1, 0, 0), EndAsked(1, 0), EndTold(1, 0, 1),
             FinallyRead(0, 0, 10), FinalEnd(0, 1),
         ]);
 
     [Fact]
-    public void What_was_deleted_on_request_need_not_be_there() => Clean(
+    public void Records_deleted_on_request_may_be_missing() => Clean(
         [
             Sent(1, 0, 10), Sent(1, 0, 11), Acknowledged(1, 0, 10, 0), Acknowledged(1, 0, 11, 1), Read(1, 0, 0, 10),
             FinalStart(0, 1), FinallyRead(0, 1, 11), FinalEnd(0, 2),
@@ -134,7 +134,7 @@ public class AnomalyTests
     }
 
     [Fact]
-    public void A_history_survives_a_file_and_a_damaged_file_is_refused()
+    public void A_history_survives_a_file_and_a_corrupt_file_is_rejected()
     {
         var history = new History();
         for (var i = 0; i < 40_000; i++) history.Record(Acknowledged(i % 3, i % 5, i, i * 2L));

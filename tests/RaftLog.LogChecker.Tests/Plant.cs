@@ -3,15 +3,15 @@ namespace RaftLog.LogChecker.Tests;
 /// <summary>Breaks a good history in one way, at a place that the seed chooses.</summary>
 internal static class Plant
 {
-    private const long Stranger = 1_000_000;
+    private const long UnsentValue = 1_000_000;
 
     public static bool TryPlant(Anomaly anomaly, List<HistoryEvent> history, int seed)
     {
         var random = new Random(seed);
         return anomaly switch
         {
-            Anomaly.InconsistentOffset => Replace(history, random, e => IsRead(e) && IsReadTwice(history, e), e => e with { Value = Stranger }),
-            Anomaly.OutOfNowhere => Replace(history, random, IsRead, e => e with { Value = Stranger }),
+            Anomaly.InconsistentOffset => Replace(history, random, e => IsRead(e) && IsReadTwice(history, e), e => e with { Value = UnsentValue }),
+            Anomaly.OutOfNowhere => Replace(history, random, IsRead, e => e with { Value = UnsentValue }),
             Anomaly.Duplicate => ReadAgainElsewhere(history, random),
             Anomaly.LostWrite => Forget(history, random, moveEnd: false),
             Anomaly.Unseen => Forget(history, random, moveEnd: true),

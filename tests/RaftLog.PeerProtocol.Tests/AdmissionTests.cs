@@ -85,17 +85,17 @@ public class AdmissionTests
         await client.ConnectAsync(b.Address.Host, b.Address.Port, Token);
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(garbage), Token);
 
-        var answer = new MemoryStream();
-        await client.GetStream().CopyToAsync(answer, Token);
+        var response = new MemoryStream();
+        await client.GetStream().CopyToAsync(response, Token);
 
-        Assert.True(HandshakeCodec.TryReadRejection(answer.ToArray(), out var refusal));
-        Assert.Equal(HandshakeRejectionCode.Malformed, refusal!.Code);
+        Assert.True(HandshakeCodec.TryReadRejection(response.ToArray(), out var rejection));
+        Assert.Equal(HandshakeRejectionCode.Malformed, rejection!.Code);
         await b.LoggedAsync(LogLevel.Warning, named);
         Assert.Single(b.Logs.Of(LogLevel.Warning));
     }
 
     [Fact]
-    public async Task Who_says_nothing_is_let_go()
+    public async Task A_silent_connection_is_closed()
     {
         await using var b = await TestPeer.StartAsync(2, configure: static options => options with { HandshakeTimeout = TimeSpan.FromMilliseconds(100) });
         using var client = new TcpClient();
@@ -109,19 +109,19 @@ public class AdmissionTests
     }
 
     [Fact]
-    public async Task Beyond_so_many_that_say_nothing_others_are_told_to_come_again()
+    public async Task Beyond_the_limit_of_silent_connections_new_ones_are_asked_to_retry()
     {
         await using var b = await TestPeer.StartAsync(2, configure: static options => options with { PendingHandshakesMax = 1 });
         using var one = new TcpClient();
         using var other = new TcpClient();
 
         // Accepted connections are served side by side, so either may get the place.
-        Task<byte[]>[] answers = [ListenAsync(one), ListenAsync(other)];
-        var answer = await await Task.WhenAny(answers);
+        Task<byte[]>[] responses = [ListenAsync(one), ListenAsync(other)];
+        var response = await await Task.WhenAny(responses);
 
-        Assert.True(HandshakeCodec.TryReadRejection(answer, out var refusal));
-        Assert.Equal(HandshakeRejectionCode.Busy, refusal!.Code);
-        Assert.Contains(answers, static each => !each.IsCompleted);
+        Assert.True(HandshakeCodec.TryReadRejection(response, out var rejection));
+        Assert.Equal(HandshakeRejectionCode.Busy, rejection!.Code);
+        Assert.Contains(responses, static each => !each.IsCompleted);
 
         async Task<byte[]> ListenAsync(TcpClient client)
         {

@@ -9,7 +9,7 @@ public class CallTests
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Large_requests_and_answers_are_carried_whole()
+    public async Task Large_requests_and_responses_are_carried_whole()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -17,13 +17,13 @@ public class CallTests
         var request = new byte[20 << 20];
         new Random(7).NextBytes(request);
 
-        var answer = await a.Transport.CallAsync(b.Node, 1, request, Token);
+        var response = await a.Transport.CallAsync(b.Node, 1, request, Token);
 
-        Assert.True(answer.Span.SequenceEqual(request));
+        Assert.True(response.Span.SequenceEqual(request));
     }
 
     [Fact]
-    public async Task Many_requests_at_once_get_their_own_answers_in_any_order()
+    public async Task Many_requests_at_once_get_their_own_responses_in_any_order()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -38,13 +38,13 @@ public class CallTests
             return new[] { number };
         };
 
-        var answers = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => a.Transport.CallAsync(b.Node, 1, new[] { (byte)i }, Token)));
+        var responses = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => a.Transport.CallAsync(b.Node, 1, new[] { (byte)i }, Token)));
 
-        Assert.Equal(Enumerable.Range(0, 100).Select(static i => (byte)i), answers.Select(static answer => answer.Span[0]));
+        Assert.Equal(Enumerable.Range(0, 100).Select(static i => (byte)i), responses.Select(static response => response.Span[0]));
     }
 
     [Fact]
-    public async Task What_the_handler_throws_reaches_who_asked()
+    public async Task A_handler_exception_reaches_the_caller()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -79,7 +79,7 @@ public class CallTests
     }
 
     [Fact]
-    public async Task An_unknown_peer_and_an_unreachable_one_are_told_apart()
+    public async Task An_unknown_peer_and_an_unreachable_one_are_distinguished()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -95,7 +95,7 @@ public class CallTests
     }
 
     [Fact]
-    public async Task A_request_fails_when_its_connection_breaks_and_the_handler_is_told()
+    public async Task A_request_fails_when_its_connection_breaks_and_the_handler_is_notified()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -141,10 +141,10 @@ public class CallTests
         time.Advance(a.Options.CallTimeout);
         var late = await Assert.ThrowsAsync<PeerCallException>(() => unanswered);
         mayAnswer.SetResult();
-        var answer = await a.Transport.CallAsync(b.Node, 3, default, Token);
+        var response = await a.Transport.CallAsync(b.Node, 3, default, Token);
 
         Assert.Contains("did not respond within the timeout of 100 ms", late.Message, StringComparison.Ordinal);
-        Assert.Equal(3, answer.Span[0]);
+        Assert.Equal(3, response.Span[0]);
         Assert.Equal(0, a.Status.Reconnects);
     }
 }

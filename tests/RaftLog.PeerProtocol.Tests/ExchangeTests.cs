@@ -64,7 +64,7 @@ public class ExchangeTests
     }
 
     [Fact]
-    public async Task A_call_is_answered_and_its_handler_knows_who_asks()
+    public async Task A_call_gets_a_response_and_its_handler_knows_the_caller()
     {
         await using var a = await TestPeer.StartAsync(1);
         await using var b = await TestPeer.StartAsync(2);
@@ -76,9 +76,9 @@ public class ExchangeTests
             return ValueTask.FromResult<ReadOnlyMemory<byte>>(new byte[] { kind, (byte)request.Length });
         };
 
-        var answer = await a.Transport.CallAsync(b.Node, 42, new byte[17], TestContext.Current.CancellationToken);
+        var response = await a.Transport.CallAsync(b.Node, 42, new byte[17], TestContext.Current.CancellationToken);
 
-        Assert.Equal([42, 17], answer.ToArray());
+        Assert.Equal([42, 17], response.ToArray());
         Assert.Equal(new PeerIdentity(a.Node, a.Options.NodeUuid, a.Options.Incarnation, "test"), asker);
     }
 

@@ -39,7 +39,7 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task A_peer_that_does_not_read_costs_its_budget_and_the_groups_are_told_but_not_for_each_message()
+    public async Task A_peer_that_does_not_read_uses_only_its_budget_and_groups_are_not_notified_per_message()
     {
         await using var a = await TestPeer.StartAsync(1, configure: static options => options with { AppendQueueBytesMax = 1 << 20 });
         await using var b = await TestPeer.StartAsync(2);
@@ -69,7 +69,7 @@ public class LinkTests
     }
 
     [Fact]
-    public async Task A_cut_connection_is_made_again_and_the_groups_are_told()
+    public async Task A_dropped_connection_is_reestablished_and_the_groups_are_notified()
     {
         await using var a = await TestPeer.StartAsync(1, configure: Quick);
         await using var b = await TestPeer.StartAsync(2, configure: Quick);

@@ -26,14 +26,14 @@ public sealed class TlsTests : IDisposable
 
         a.Transport.Send(group, FakeLog.Append(a, b, 0, 100), log);
         await b.Pulse.UntilAsync(() => b.Received.LastOrDefault()?.Message.LastIndex.Value == 100, "the last entry");
-        var answer = await a.Transport.CallAsync(b.Node, 1, new byte[1 << 20], TestContext.Current.CancellationToken);
+        var response = await a.Transport.CallAsync(b.Node, 1, new byte[1 << 20], TestContext.Current.CancellationToken);
 
-        Assert.Equal(1 << 20, answer.Length);
+        Assert.Equal(1 << 20, response.Length);
         Assert.Equal(100, b.Received.Sum(static received => received.Entries.Length));
     }
 
     [Fact]
-    public async Task A_stranger_s_certificate_gets_nobody_in()
+    public async Task An_untrusted_certificate_is_rejected()
     {
         await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _stranger));
         await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker));
@@ -87,7 +87,7 @@ public sealed class TlsTests : IDisposable
 
     /// <summary>With TLS 1.3 the one that dials has finished by then, and only sees that the other one closes.</summary>
     [Fact]
-    public async Task While_tls_is_switched_on_a_certificate_that_is_refused_is_told_and_keeps_nobody_out()
+    public async Task While_tls_is_being_enabled_a_rejected_certificate_is_reported_but_blocks_no_peer()
     {
         await using var a = await TestPeer.StartAsync(1, configure: options => With(options, _stranger) with { IsTlsRequired = false });
         await using var b = await TestPeer.StartAsync(2, configure: options => With(options, _broker) with { IsTlsRequired = false });

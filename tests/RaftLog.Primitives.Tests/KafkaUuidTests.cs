@@ -19,7 +19,7 @@ public class KafkaUuidTests
 
     /// <summary>One random uuid in 64 does; of a thousand, all but surely some.</summary>
     [Fact]
-    public void What_an_operator_types_after_an_option_begins_with_no_dash() =>
+    public void Uuids_never_start_with_a_dash() =>
         Assert.DoesNotContain(Enumerable.Range(0, 1000), static _ => KafkaUuid.NewTypeable().ToKafkaString().StartsWith('-'));
 
     [Theory]

@@ -3,7 +3,7 @@ namespace RaftLog.Primitives.Tests;
 public sealed class WitnessIdTests
 {
     [Fact]
-    public void The_witness_of_a_broker_is_told_from_its_copy_by_the_uuid_alone()
+    public void The_witness_of_a_broker_is_distinguished_from_its_full_replica_by_the_uuid_alone()
     {
         for (var i = 0; i < 100; i++)
         {

@@ -22,15 +22,15 @@ public class ErrorVersionsTests
     [InlineData(ApiKey.OffsetCommit, ErrorCode.GroupIdNotFound, 9, ErrorCode.GroupIdNotFound)]
     [InlineData(ApiKey.DescribeGroups, ErrorCode.GroupIdNotFound, 5, ErrorCode.None)]
     [InlineData(ApiKey.Fetch, ErrorCode.OffsetOutOfRange, 4, ErrorCode.OffsetOutOfRange)]
-    public void An_older_client_is_told_an_error_it_knows(ApiKey api, ErrorCode error, short version, ErrorCode told)
+    public void An_older_client_receives_an_error_it_knows(ApiKey api, ErrorCode error, short version, ErrorCode told)
     {
         var output = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteResponse(output, api, version, correlationId: 1, Failed(api, error));
 
-        var status = ResponseDecoder.TryDecode(output.WrittenMemory[sizeof(int)..], api, version, out _, out var answer);
+        var status = ResponseDecoder.TryDecode(output.WrittenMemory[sizeof(int)..], api, version, out _, out var response);
 
         Assert.Equal(DecodeStatus.Done, status);
-        Assert.Equal(told, ErrorIn(answer));
+        Assert.Equal(told, ErrorIn(response));
     }
 
     private static IWireMessage Failed(ApiKey api, ErrorCode error) => api switch
@@ -47,7 +47,7 @@ public class ErrorVersionsTests
         _ => throw new ArgumentOutOfRangeException(nameof(api)),
     };
 
-    private static ErrorCode ErrorIn(IWireMessage? answer) => answer switch
+    private static ErrorCode ErrorIn(IWireMessage? response) => response switch
     {
         ProduceResponse produce => produce.Responses[0].PartitionResponses[0].ErrorCode,
         FetchResponse fetch => fetch.Responses[0].Partitions[0].ErrorCode,
@@ -58,6 +58,6 @@ public class ErrorVersionsTests
         ElectLeadersResponse election => election.ReplicaElectionResults[0].PartitionResult[0].ErrorCode,
         OffsetCommitResponse commit => commit.Topics[0].Partitions[0].ErrorCode,
         DescribeGroupsResponse groups => groups.Groups[0].ErrorCode,
-        _ => throw new ArgumentOutOfRangeException(nameof(answer)),
+        _ => throw new ArgumentOutOfRangeException(nameof(response)),
     };
 }

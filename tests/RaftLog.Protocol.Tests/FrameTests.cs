@@ -73,7 +73,7 @@ public sealed class FrameTests
     [InlineData("", DecodeStatus.Malformed)]
     [InlineData("0012 0000 000000", DecodeStatus.Malformed)]
     [InlineData("0012 0000 00000001 fffe", DecodeStatus.Malformed)]
-    public void What_cannot_be_served_is_told_apart(string frame, DecodeStatus expected) =>
+    public void Requests_that_cannot_be_served_get_distinct_errors(string frame, DecodeStatus expected) =>
         Assert.Equal(expected, RequestDecoder.TryDecode(Hex.Bytes(frame), out _, out _));
 
     [Fact]

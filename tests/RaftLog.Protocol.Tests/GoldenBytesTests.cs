@@ -23,7 +23,7 @@ public sealed class GoldenBytesTests
     }
 
     [Fact]
-    public void The_answer_to_an_unsupported_ApiVersions_version()
+    public void The_response_to_an_unsupported_ApiVersions_version()
     {
         var response = new ApiVersionsResponse
         {

@@ -60,7 +60,7 @@ public sealed class HostileInputTests
     // The budget is only as good as its accounting: what is charged must cover what the heap really gave.
     [Theory]
     [MemberData(nameof(Messages), DisableDiscoveryEnumeration = true)]
-    public void What_is_charged_covers_what_is_allocated(WireCase wire)
+    public void Charged_memory_covers_allocated_memory(WireCase wire)
     {
         foreach (var version in wire.EachVersion)
         {
@@ -98,9 +98,9 @@ public sealed class HostileInputTests
     {
         Assert.Equal(75, WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004b {new string('0', 300)}"), 1).Topics!.Count);
 
-        var refusal = Assert.Throws<MalformedMessageException>(() =>
+        var rejection = Assert.Throws<MalformedMessageException>(() =>
             WireFormat.Decode<MetadataRequest>(Hex.Bytes($"0000004c {new string('0', 300)}"), 1));
-        Assert.Contains("element count 76", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("element count 76", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public sealed class HostileInputTests
     [InlineData("0002 c328")]
     [InlineData("0001 ff")]
     [InlineData("0003 eda080")] // a lone surrogate
-    public void What_is_not_utf8_in_a_string_is_replaced(string text)
+    public void Invalid_utf8_in_a_string_is_replaced(string text)
     {
         // Clients take their names from wherever they run; Kafka reads them like this.
         Assert.True(WireFormat.TryDecode<TransactionLogKey>(Hex.Bytes(text), 0, out var read));

@@ -31,7 +31,7 @@ public class DormancyTests
     [Fact]
     public void Nobody_sleeps_while_something_is_under_way_or_the_terms_differ()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(20);
         Assert.False(cluster[2].Node.TryFallAsleep(Leader, new Term(2), new LogIndex(1)));
         Assert.False(cluster[2].Node.TryFallAsleep(new NodeId(3), new Term(1), new LogIndex(1)));
@@ -45,7 +45,7 @@ public class DormancyTests
     }
 
     [Fact]
-    public void A_leader_that_wakes_holds_no_lease_until_a_quorum_has_answered_again()
+    public void A_leader_that_wakes_holds_no_lease_until_a_quorum_has_responded_again()
     {
         var cluster = Asleep();
         cluster[1].Node.Wake();
@@ -58,7 +58,7 @@ public class DormancyTests
     [Fact]
     public void A_dead_follower_does_not_keep_its_group_awake()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Crash(3);
         Assert.False(cluster[1].Node.MaySleep);
 
@@ -242,9 +242,9 @@ public class DormancyTests
         Assert.Empty(dormancy.TakeWakes());
     }
 
-    private static TestCluster Asleep()
+    private static RaftTestCluster Asleep()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(20);
         Assert.True(cluster[1].Node.MaySleep);
         foreach (var id in (int[])[2, 3, 1])

@@ -42,7 +42,7 @@ public class ElectionQuorumTests
     [InlineData("RSC", QuorumResult.BestRemaining)]
     public void A_joint_configuration_needs_both_voter_sets(string states, QuorumResult expected)
     {
-        var joint = RaftConfiguration.Create([.. TestCluster.Members(1, 3)], outgoing: [TestCluster.MemberOf(1), TestCluster.MemberOf(3)]);
+        var joint = RaftConfiguration.Create([.. RaftTestCluster.Members(1, 3)], outgoing: [RaftTestCluster.MemberOf(1), RaftTestCluster.MemberOf(3)]);
 
         Assert.Equal(expected, ElectionQuorum.Evaluate(joint, voter => StateOf(states, voter)));
     }
@@ -65,7 +65,7 @@ public class ElectionQuorumTests
 
     private static QuorumResult Evaluate(string states)
     {
-        var voters = TestCluster.Members(1, states.Length)
+        var voters = RaftTestCluster.Members(1, states.Length)
             .Select((voter, i) => char.IsLower(states[i]) ? voter with { ReplicaUuid = WitnessId.Of(voter.ReplicaUuid) } : voter);
         return ElectionQuorum.Evaluate(RaftConfiguration.Create([.. voters]), voter => StateOf(states, voter));
     }

@@ -6,7 +6,7 @@ namespace RaftLog.Raft.Tests;
 /// <summary>A leader has compacted the entries 3 to 7, of term 2, into one gap. Each entry had one record.</summary>
 public class GapTests
 {
-    private readonly TestCluster _cluster = new(3);
+    private readonly RaftTestCluster _cluster = new(3);
 
     [Theory]
     [InlineData(new[] { 1, 1 }, 0, 2, 3)]
@@ -56,7 +56,7 @@ public class GapTests
     };
 
     private void Give(int previous, params LogEntry[] entries) => _cluster.Give(
-        TestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 4) with
+        RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 4) with
         {
             PrevIndex = new LogIndex(previous),
             PrevTerm = new Term(previous > 2 ? 2 : 1),

@@ -9,7 +9,7 @@ public class LogReplicationTests
     [Fact]
     public void An_entry_commits_once_a_majority_holds_it_durably_and_followers_learn_so_at_once()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
         cluster.Propose(1, "a", "b");
         Assert.Equal(new LogIndex(1), cluster[1].Node.CommitIndex);
@@ -22,7 +22,7 @@ public class LogReplicationTests
     [Fact]
     public void Proposals_of_one_pump_share_a_message_to_each_follower()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         var before = cluster.Sent[RaftMessageKind.AppendEntries];
 
         cluster.Propose(1, "a", "b", "c", "d");
@@ -34,7 +34,7 @@ public class LogReplicationTests
     [Fact]
     public void A_follower_refuses_entries_whose_predecessor_differs_and_says_where_to_try()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 4, 1, 1, 2, 2, 2);
         cluster.Append(1, 2, term: 4, prev: (5, 3), commit: 0, 4);
 
@@ -63,7 +63,7 @@ public class LogReplicationTests
     [MemberData(nameof(Figure7))]
     public void Figure_7_a_leader_makes_every_follower_equal_to_itself(string name, int[] terms)
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 7, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6);
         cluster[2].Preload(term: 7, terms);
         cluster[3].Preload(term: 7, 1, 1, 1, 4, 4, 5, 5, 6, 6, 6);
@@ -82,7 +82,7 @@ public class LogReplicationTests
     [Fact]
     public void Backtracking_skips_a_term_at_a_time_not_an_entry()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 9, [.. Enumerable.Repeat(1, 10), .. Enumerable.Repeat(9, 200)]);
         cluster[3].Preload(term: 9, [.. Enumerable.Repeat(1, 10), .. Enumerable.Repeat(9, 200)]);
         cluster[2].Preload(term: 9, [.. Enumerable.Repeat(1, 10), .. Enumerable.Repeat(5, 300)]);
@@ -96,7 +96,7 @@ public class LogReplicationTests
     [Fact]
     public void At_most_a_window_of_messages_is_under_way_and_acknowledgements_open_it()
     {
-        var cluster = new TestCluster(3, configure: options => options with { MaxInflightMessages = 3, MaxAppendBytes = 1 }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options => options with { MaxInflightMessages = 3, MaxAppendBytes = 1 }).Elect(1);
 
         cluster.Propose(1, "a", "b", "c", "d", "e");
         Assert.Equal(3, cluster.To(2).Count(message => message.Kind == RaftMessageKind.AppendEntries));
@@ -108,7 +108,7 @@ public class LogReplicationTests
     [Fact]
     public void A_lost_message_is_found_missing_by_the_next_heartbeats_and_sent_again()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a");
         cluster.Network.Clear();
 
@@ -120,7 +120,7 @@ public class LogReplicationTests
     [Fact]
     public void Uncommitted_bytes_are_bounded_and_one_proposal_is_always_taken()
     {
-        var cluster = new TestCluster(3, configure: options => options with { MaxUncommittedBytes = 10 }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options => options with { MaxUncommittedBytes = 10 }).Elect(1);
 
         Assert.Equal(ProposeResult.Accepted, cluster[1].Propose(new string('x', 50), out _));
         Assert.Equal(ProposeResult.TooManyUncommitted, cluster[1].Propose("y", out _));
@@ -132,7 +132,7 @@ public class LogReplicationTests
     [Fact]
     public void A_follower_that_asks_for_an_entry_gets_one_unless_one_is_on_its_way()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
         cluster[2].Node.RequestEntry();
         cluster.Settle();
@@ -148,7 +148,7 @@ public class LogReplicationTests
     [Fact]
     public void Only_a_leader_takes_proposals()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
         Assert.Equal(ProposeResult.NotLeader, cluster[2].Propose("a", out _));
         Assert.False(cluster[2].Node.TryTakeReady(out _));
@@ -157,7 +157,7 @@ public class LogReplicationTests
     [Fact]
     public void New_entries_are_acknowledged_when_durable_and_not_before()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].AutoFlush = false;
         cluster.Propose(1, "a");
 
@@ -173,7 +173,7 @@ public class LogReplicationTests
     [Fact]
     public void A_gap_within_one_term_is_taken_whole_cut_to_fit_or_skipped()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 1, 1);
         var gap = new LogEntry
         {
@@ -184,7 +184,7 @@ public class LogReplicationTests
             BaseOffset = new Offset(2),
             RecordSpan = 5,
         };
-        var append = TestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with
+        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with
         {
             PrevIndex = new LogIndex(2),
             PrevTerm = new Term(1),
@@ -205,10 +205,10 @@ public class LogReplicationTests
     [Fact]
     public void Malformed_appends_change_nothing()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1);
         var entry = new LogEntry { Kind = EntryKind.Data, Index = new LogIndex(2), Term = new Term(2), BaseOffset = new Offset(1), RecordSpan = 1 };
-        var append = TestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
+        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
 
         cluster.Give(append, entry with { Index = new LogIndex(3) });
         cluster.Give(append, entry with { Term = new Term(9) });

@@ -9,7 +9,7 @@ public class MembershipTests
     [Fact]
     public void A_learner_receives_the_log_and_counts_for_nothing()
     {
-        var cluster = new TestCluster(voters: 1, learners: 2).Elect(1);
+        var cluster = new RaftTestCluster(voters: 1, learners: 2).Elect(1);
         cluster[1].AutoFlush = false;
         cluster.Propose(1, "a");
         cluster.Settle();
@@ -26,9 +26,9 @@ public class MembershipTests
     [Fact]
     public void A_change_of_voters_passes_through_a_joint_phase_that_ends_by_itself()
     {
-        var cluster = new TestCluster(voters: 3, learners: 2).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, learners: 2).Elect(1);
 
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [TestCluster.MemberOf(4)], Remove = [new NodeId(3)] }));
+        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(4)], Remove = [new NodeId(3)] }));
         Assert.Equal("voters(1,2,4)&&outgoing(1,2,3) learners(5)", cluster[1].Node.Configuration.ToString());
         cluster.Settle();
 
@@ -42,12 +42,12 @@ public class MembershipTests
     [InlineData(2, 3)]
     public void Trap_14_a_joint_phase_commits_only_with_both_majorities(params int[] unreachable)
     {
-        var cluster = new TestCluster(voters: 3, strangers: 3).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 3).Elect(1);
         foreach (var id in unreachable) cluster.CutBoth(1, id);
 
         Change(cluster, 1, new()
         {
-            AddVoters = [.. TestCluster.Members(4, 3)],
+            AddVoters = [.. RaftTestCluster.Members(4, 3)],
             Remove = [new NodeId(2), new NodeId(3)],
         });
         cluster.Settle();
@@ -62,10 +62,10 @@ public class MembershipTests
     [Fact]
     public void Trap_14_a_new_leader_finishes_the_joint_phase_it_finds()
     {
-        var cluster = new TestCluster(voters: 3, strangers: 1).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 1).Elect(1);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(1, 4);
-        Change(cluster, 1, new() { AddVoters = [TestCluster.MemberOf(4)] });
+        Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(4)] });
         cluster.Deliver(cluster.Find(RaftMessageKind.AppendEntries, 1, 2));
         cluster.Crash(1, loseUnflushed: true);
         cluster.Network.Clear();
@@ -83,23 +83,23 @@ public class MembershipTests
     [Fact]
     public void Trap_13_a_change_waits_for_an_own_term_commit_and_for_the_change_before_it()
     {
-        var cluster = new TestCluster(voters: 3, strangers: 2);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 2);
         cluster[1].AutoFlush = cluster[2].AutoFlush = cluster[3].AutoFlush = false;
         cluster.Elect(1);
-        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [TestCluster.MemberOf(4)] }));
+        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(4)] }));
 
         foreach (var replica in cluster.Replicas) replica.Flush();
         cluster.Settle();
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [TestCluster.MemberOf(4)] }));
-        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [TestCluster.MemberOf(5)] }));
+        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(4)] }));
+        Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(5)] }));
     }
 
     [Fact]
     public void Trap_13_a_configuration_is_in_force_from_its_append_and_taken_back_with_its_entry()
     {
-        var cluster = new TestCluster(voters: 3, strangers: 1).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 1).Elect(1);
         cluster.Isolate(1);
-        Change(cluster, 1, new() { AddVoters = [TestCluster.MemberOf(4)] });
+        Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(4)] });
         Assert.True(cluster[1].Node.Configuration.IsJoint);
 
         cluster.Network.Clear();
@@ -116,9 +116,9 @@ public class MembershipTests
     public void Trap_13_two_leaders_cannot_commit_two_changes_that_share_no_majority()
     {
         // raft-dev 2015: S1 adds S5 and is cut off; S2 leads and removes S1. S1 must not win with S4 and S5 afterwards.
-        var cluster = new TestCluster(voters: 4, strangers: 1).Elect(1);
+        var cluster = new RaftTestCluster(voters: 4, nonMembers: 1).Elect(1);
         foreach (var id in (int[])[2, 3, 4]) cluster.CutBoth(1, id);
-        Change(cluster, 1, new() { AddVoters = [TestCluster.MemberOf(5)] });
+        Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(5)] });
         cluster.Settle();
         Assert.True(cluster[5].Node.Configuration.IsJoint);
 
@@ -140,10 +140,10 @@ public class MembershipTests
     [Fact]
     public void Trap_15_a_voter_grants_to_a_candidate_its_configuration_does_not_know()
     {
-        var cluster = new TestCluster(voters: 3);
+        var cluster = new RaftTestCluster(voters: 3);
 
         cluster[1].Receive(
-            TestCluster.Compose(RaftMessageKind.VoteRequest, 9, 1, term: 3) with { CampaignTerm = new Term(3), LastTerm = new Term(2), LastIndex = new LogIndex(5) }, []);
+            RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 9, 1, term: 3) with { CampaignTerm = new Term(3), LastTerm = new Term(2), LastIndex = new LogIndex(5) }, []);
         cluster[1].Pump();
 
         Assert.Equal(new NodeId(9), cluster[1].DurableHardState.Vote);
@@ -152,7 +152,7 @@ public class MembershipTests
     [Fact]
     public void Trap_15_a_removed_replica_that_returns_does_not_disturb()
     {
-        var cluster = new TestCluster(voters: 4).Elect(1);
+        var cluster = new RaftTestCluster(voters: 4).Elect(1);
         cluster.Isolate(4);
         Change(cluster, 1, new() { Remove = [new NodeId(4)] });
         cluster.Settle();
@@ -169,7 +169,7 @@ public class MembershipTests
     [Fact]
     public void Trap_19_a_wiped_replica_neither_votes_nor_acknowledges_under_its_old_place()
     {
-        var cluster = new TestCluster(voters: 3).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3).Elect(1);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
         cluster.Propose(1, "a");
@@ -190,7 +190,7 @@ public class MembershipTests
     [Fact]
     public void Trap_19_a_replaced_replica_comes_back_as_a_learner_under_its_new_uuid()
     {
-        var cluster = new TestCluster(voters: 3).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3).Elect(1);
         cluster.Propose(1, "a");
         cluster.Settle();
         cluster.Crash(3);
@@ -198,24 +198,24 @@ public class MembershipTests
         cluster.Tick(4);
         Assert.Equal("", cluster[3].LogText());
 
-        var swap = new RaftConfigurationChange { Remove = [new NodeId(3)], AddVoters = [TestCluster.MemberOf(3, 1)] };
+        var swap = new RaftConfigurationChange { Remove = [new NodeId(3)], AddVoters = [RaftTestCluster.MemberOf(3, 1)] };
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, Change(cluster, 1, swap));
         Change(cluster, 1, new() { Remove = [new NodeId(3)] });
         cluster.Settle();
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [TestCluster.MemberOf(3, 1)] }));
+        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddLearners = [RaftTestCluster.MemberOf(3, 1)] }));
         cluster.Settle();
-        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [TestCluster.MemberOf(3, 1)] }));
+        Assert.Equal(ProposeResult.Accepted, Change(cluster, 1, new() { AddVoters = [RaftTestCluster.MemberOf(3, 1)] }));
         cluster.Settle();
         cluster.Tick(4);
 
-        Assert.Equal(TestCluster.MemberOf(3, 1), cluster[1].Node.Configuration.Voters[2]);
+        Assert.Equal(RaftTestCluster.MemberOf(3, 1), cluster[1].Node.Configuration.Voters[2]);
         Assert.Equal(cluster[1].LogText(), cluster[3].LogText());
     }
 
     [Fact]
     public void A_leader_that_removes_itself_leads_until_the_commit_and_names_a_successor()
     {
-        var cluster = new TestCluster(voters: 3).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3).Elect(1);
 
         Change(cluster, 1, new() { Remove = [new NodeId(1)] });
         cluster.Settle();
@@ -229,7 +229,7 @@ public class MembershipTests
     [Fact]
     public void A_removed_leader_that_alone_holds_its_removal_still_stands_for_election()
     {
-        var cluster = new TestCluster(voters: 2).Elect(1);
+        var cluster = new RaftTestCluster(voters: 2).Elect(1);
         Change(cluster, 1, new() { Remove = [new NodeId(1)] });
         cluster.Deliver(cluster.Find(RaftMessageKind.AppendEntries, 1, 2));
         cluster.Deliver(cluster.Find(RaftMessageKind.AppendEntriesResponse, 2, 1));
@@ -250,28 +250,28 @@ public class MembershipTests
     [Fact]
     public void Illegal_changes_are_refused()
     {
-        var current = RaftConfiguration.Create(TestCluster.Members(1, 3), learners: TestCluster.Members(4, 1));
+        var current = RaftConfiguration.Create(RaftTestCluster.Members(1, 3), learners: RaftTestCluster.Members(4, 1));
         RaftConfigurationChange[] illegal =
         [
             new(),
             new() { Remove = [new NodeId(1), new NodeId(2), new NodeId(3)] },
             new() { Remove = [new NodeId(9)] },
-            new() { AddVoters = [TestCluster.MemberOf(1)] },
-            new() { AddLearners = [TestCluster.MemberOf(4)] },
-            new() { AddLearners = [TestCluster.MemberOf(2)] },
-            new() { AddVoters = [TestCluster.MemberOf(4, 1)] },
+            new() { AddVoters = [RaftTestCluster.MemberOf(1)] },
+            new() { AddLearners = [RaftTestCluster.MemberOf(4)] },
+            new() { AddLearners = [RaftTestCluster.MemberOf(2)] },
+            new() { AddVoters = [RaftTestCluster.MemberOf(4, 1)] },
         ];
 
         Assert.All(illegal, change => Assert.Null(change.TargetFrom(current)));
-        Assert.Null(new RaftConfigurationChange { Remove = [new NodeId(1)] }.TargetFrom(current.EnterJoint(RaftConfiguration.Create(TestCluster.Members(1, 2)))));
+        Assert.Null(new RaftConfigurationChange { Remove = [new NodeId(1)] }.TargetFrom(current.EnterJoint(RaftConfiguration.Create(RaftTestCluster.Members(1, 2)))));
     }
 
     [Fact]
     public void A_demoted_voter_goes_on_learning()
     {
-        var cluster = new TestCluster(voters: 3).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3).Elect(1);
 
-        Change(cluster, 1, new() { Remove = [new NodeId(3)], AddLearners = [TestCluster.MemberOf(3)] });
+        Change(cluster, 1, new() { Remove = [new NodeId(3)], AddLearners = [RaftTestCluster.MemberOf(3)] });
         cluster.Settle();
         cluster.Propose(1, "a");
         cluster.Settle();
@@ -280,7 +280,7 @@ public class MembershipTests
         Assert.Equal(["a"], cluster[3].AppliedTexts());
     }
 
-    private static ProposeResult Change(TestCluster cluster, int id, RaftConfigurationChange change)
+    private static ProposeResult Change(RaftTestCluster cluster, int id, RaftConfigurationChange change)
     {
         var result = cluster[id].Node.ProposeConfiguration(change, appendTimeMs: 0);
         cluster.Pump();

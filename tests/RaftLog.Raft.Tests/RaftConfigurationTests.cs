@@ -8,12 +8,12 @@ namespace RaftLog.Raft.Tests;
 public class RaftConfigurationTests
 {
     private static readonly RaftConfiguration Joint = RaftConfiguration.Create(
-        TestCluster.Members(1, 2), outgoing: TestCluster.Members(1, 3), learners: TestCluster.Members(9, 1));
+        RaftTestCluster.Members(1, 2), outgoing: RaftTestCluster.Members(1, 3), learners: RaftTestCluster.Members(9, 1));
 
     [Fact]
     public void Golden_bytes()
     {
-        var bytes = RaftConfiguration.Create(TestCluster.Members(1, 1), learners: [new Member(new NodeId(0x0203), new Guid("00112233-4455-6677-8899-aabbccddeeff"))]).ToBytes();
+        var bytes = RaftConfiguration.Create(RaftTestCluster.Members(1, 1), learners: [new Member(new NodeId(0x0203), new Guid("00112233-4455-6677-8899-aabbccddeeff"))]).ToBytes();
 
         Assert.Equal(
             "01" + "0001" + "0000" + "0001" + "00000001" + "00000001000000000000000000000000"
@@ -26,7 +26,7 @@ public class RaftConfigurationTests
         Gen.Select(Gen.Int[1, 7], Gen.Int[0, 7], Gen.Int[0, 5]).ForAll((voters, outgoing, learners) =>
         {
             var configuration = RaftConfiguration.Create(
-                TestCluster.Members(3, voters), TestCluster.Members(1, outgoing), TestCluster.Members(50, learners));
+                RaftTestCluster.Members(3, voters), RaftTestCluster.Members(1, outgoing), RaftTestCluster.Members(50, learners));
             Assert.True(RaftConfiguration.TryRead(configuration.ToBytes(), out var read));
             Assert.Equal(configuration, read);
             Assert.Equal(configuration.GetHashCode(), read!.GetHashCode());
@@ -46,19 +46,19 @@ public class RaftConfigurationTests
         var bytes = Joint.ToBytes();
         Assert.False(RaftConfiguration.TryRead([2, .. bytes[1..]], out _));
         Assert.False(RaftConfiguration.TryRead([1, 0, 0, 0, 0, 0, 0], out _));
-        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([TestCluster.MemberOf(1), TestCluster.MemberOf(1)]));
-        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([TestCluster.MemberOf(1)], outgoing: [TestCluster.MemberOf(1, 1)]));
-        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([TestCluster.MemberOf(1)], learners: [TestCluster.MemberOf(1)]));
+        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([RaftTestCluster.MemberOf(1), RaftTestCluster.MemberOf(1)]));
+        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([RaftTestCluster.MemberOf(1)], outgoing: [RaftTestCluster.MemberOf(1, 1)]));
+        Assert.Throws<ArgumentException>(() => RaftConfiguration.Create([RaftTestCluster.MemberOf(1)], learners: [RaftTestCluster.MemberOf(1)]));
     }
 
     [Fact]
     public void Equality_does_not_depend_on_order()
     {
-        var left = new RaftConfiguration { Voters = [TestCluster.MemberOf(1), TestCluster.MemberOf(2)] };
-        var right = new RaftConfiguration { Voters = [TestCluster.MemberOf(2), TestCluster.MemberOf(1)] };
+        var left = new RaftConfiguration { Voters = [RaftTestCluster.MemberOf(1), RaftTestCluster.MemberOf(2)] };
+        var right = new RaftConfiguration { Voters = [RaftTestCluster.MemberOf(2), RaftTestCluster.MemberOf(1)] };
 
         Assert.Equal(left, right);
-        Assert.NotEqual(left, RaftConfiguration.Create(TestCluster.Members(1, 3)));
+        Assert.NotEqual(left, RaftConfiguration.Create(RaftTestCluster.Members(1, 3)));
         Assert.Equal(left.ToBytes(), right.ToBytes());
     }
 }

@@ -11,26 +11,26 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_1_a_leader_that_sees_a_higher_term_becomes_a_follower_and_adopts_it()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 7) with { Rejected = true });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 7) with { Rejected = true });
 
         Assert.Equal((RaftRole.Follower, new Term(7)), (cluster[1].Node.Role, cluster[1].Node.Term));
-        Assert.Equal(new HardState(new Term(7), NodeId.None, TestCluster.UuidOf(1)), cluster[1].DurableHardState);
+        Assert.Equal(new HardState(new Term(7), NodeId.None, RaftTestCluster.UuidOf(1)), cluster[1].DurableHardState);
         Assert.Equal(NodeId.None, cluster[1].Node.LeaderId);
     }
 
     [Fact]
     public void Section_5_1_a_request_with_an_old_term_is_refused_and_told_the_present_one()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 5, 1);
 
         cluster.Append(1, 2, term: 3, prev: (1, 1), commit: 1, 3);
 
-        var answer = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
-        Assert.True(answer.Rejected);
-        Assert.Equal(new Term(5), answer.Term);
+        var response = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
+        Assert.True(response.Rejected);
+        Assert.Equal(new Term(5), response.Term);
         Assert.Equal("1@1", cluster[2].LogText());
     }
 
@@ -40,7 +40,7 @@ public class RaftPaperTests
     [InlineData(3)]
     public void Section_5_2_a_follower_that_hears_of_no_leader_campaigns_between_one_and_two_timeouts(ulong seed)
     {
-        var cluster = new TestCluster(3, seed: seed);
+        var cluster = new RaftTestCluster(3, seed: seed);
 
         cluster[1].Node.Tick();
         for (var tick = 1; tick < Timeout - 1; tick++) cluster[1].Node.Tick();
@@ -56,7 +56,7 @@ public class RaftPaperTests
         var firsts = new HashSet<int>();
         for (ulong seed = 1; seed <= 30; seed++)
         {
-            var replica = new TestCluster(3, seed: seed)[1];
+            var replica = new RaftTestCluster(3, seed: seed)[1];
             var ticks = 0;
             for (; replica.Node.Role == RaftRole.Follower; ticks++) replica.Node.Tick();
             firsts.Add(ticks);
@@ -69,7 +69,7 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_2_a_candidate_raises_its_term_votes_for_itself_and_asks_all_others()
     {
-        var cluster = new TestCluster(3, configure: options => options with { PreVote = false });
+        var cluster = new RaftTestCluster(3, configure: options => options with { PreVote = false });
 
         cluster[1].Node.Campaign();
         cluster.Pump();
@@ -91,7 +91,7 @@ public class RaftPaperTests
     [InlineData(5, 2, true)]
     public void Section_5_2_a_candidate_wins_with_a_majority_of_all_voters(int voters, int granted, bool wins)
     {
-        var cluster = new TestCluster(voters, configure: options => options with { PreVote = false });
+        var cluster = new RaftTestCluster(voters, configure: options => options with { PreVote = false });
         cluster[1].Node.Campaign();
         cluster.Pump();
 
@@ -104,8 +104,8 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_2_a_voter_gives_one_vote_per_term_to_the_first_that_asks()
     {
-        var cluster = new TestCluster(3);
-        var ask = (int from) => TestCluster.Compose(RaftMessageKind.VoteRequest, from, 1, term: 1) with { CampaignTerm = new Term(1) };
+        var cluster = new RaftTestCluster(3);
+        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 1, term: 1) with { CampaignTerm = new Term(1) };
 
         cluster.Give(ask(2));
         cluster.Give(ask(3));
@@ -122,7 +122,7 @@ public class RaftPaperTests
     [InlineData(2, RaftRole.Candidate)]
     public void Section_5_2_a_candidate_follows_a_leader_of_at_least_its_own_term(int leaderTerm, RaftRole expected)
     {
-        var cluster = new TestCluster(3, configure: options => options with { PreVote = false });
+        var cluster = new RaftTestCluster(3, configure: options => options with { PreVote = false });
         cluster[1].Preload(term: 2, 1);
         cluster[1].Node.Campaign();
         cluster.Pump();
@@ -136,7 +136,7 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_2_a_split_vote_ends_by_itself_with_one_leader()
     {
-        var cluster = new TestCluster(2, configure: options => options with { PreVote = false });
+        var cluster = new RaftTestCluster(2, configure: options => options with { PreVote = false });
         cluster[1].Node.Campaign();
         cluster[2].Node.Campaign();
         cluster.Settle();
@@ -151,7 +151,7 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_2_a_leader_sends_heartbeats_that_keep_others_from_campaigning()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         var before = cluster.Sent.GetValueOrDefault(RaftMessageKind.Heartbeat);
 
         cluster.Tick(10 * Timeout);
@@ -169,12 +169,12 @@ public class RaftPaperTests
     [InlineData(1, 9, false)]
     public void Section_5_4_1_a_voter_refuses_a_candidate_whose_log_is_less_up_to_date(int lastTerm, int lastIndex, bool granted)
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 3, 1, 2);
         cluster[1].Node.Tick();
         for (var tick = 0; tick < Timeout; tick++) cluster[1].Node.Tick();
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.VoteRequest, 2, 1, term: 40) with
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 2, 1, term: 40) with
         {
             CampaignTerm = new Term(40),
             LastTerm = new Term(lastTerm),
@@ -187,7 +187,7 @@ public class RaftPaperTests
     [Fact]
     public void Section_5_4_2_figure_8_an_older_entry_is_not_committed_by_counting()
     {
-        var cluster = new TestCluster(5);
+        var cluster = new RaftTestCluster(5);
         cluster[1].Preload(4, 1, 2);
         cluster[2].Preload(4, 1, 2);
         cluster[3].Preload(4, 1);
@@ -236,7 +236,7 @@ public class RaftPaperTests
     [Fact]
     public void Section_8_a_leader_opens_its_term_with_a_no_op_that_takes_no_offset()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a");
 
         var (noOp, first) = (cluster[1].Log.Find(new LogIndex(1)), cluster[1].Log.Find(new LogIndex(2)));

@@ -9,7 +9,7 @@ public class ReadAndTransferTests
     [Fact]
     public void A_read_is_confirmed_by_a_quorum_that_answers_after_it_was_asked()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
         var id = cluster[1].Node.RequestRead();
         cluster.Pump();
@@ -22,7 +22,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_17_answers_to_an_earlier_round_do_not_confirm_a_later_read()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[1].Node.RequestRead();
         cluster.Pump();
         cluster.Deliver(cluster.Find(RaftMessageKind.Heartbeat, 1, 2));
@@ -48,7 +48,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_17_an_answer_to_an_earlier_incarnation_confirms_no_read()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.RequestRead();
         cluster.Pump();
         cluster.Deliver(cluster.Find(RaftMessageKind.ReadIndexRequest, 2, 1));
@@ -74,7 +74,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_17_no_read_before_an_own_term_commit()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(1, 1, 1);
         cluster[2].Preload(1, 1, 1);
         cluster.ForgetLeader(1, 2, 3);
@@ -95,7 +95,7 @@ public class ReadAndTransferTests
     [Fact]
     public void A_follower_reads_through_its_leader_and_fails_without_one()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         var early = cluster[2].Node.RequestRead();
         cluster.Pump();
         Assert.Equal([new ReadState(early, LogIndex.Zero, Failed: true)], cluster[2].Reads);
@@ -111,7 +111,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_18_a_lease_lasts_less_than_the_voters_loyalty_and_is_checked_at_use()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(4);
         Assert.True(cluster[1].Node.TryLeaseRead(out var index));
         Assert.Equal(new LogIndex(1), index);
@@ -129,10 +129,10 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_18_a_restarted_voter_keeps_the_loyalty_it_may_have_promised()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Crash(3);
         cluster.Restart(3);
-        var ask = TestCluster.Compose(RaftMessageKind.VoteRequest, 2, 3, term: 9) with
+        var ask = RaftTestCluster.Compose(RaftMessageKind.VoteRequest, 2, 3, term: 9) with
         {
             CampaignTerm = new Term(9),
             LastTerm = new Term(1),
@@ -150,7 +150,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_18_there_is_no_lease_once_a_voter_was_told_to_campaign()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(4);
         cluster[1].Node.TransferLeadership(new NodeId(2));
         cluster.Pump();
@@ -164,7 +164,7 @@ public class ReadAndTransferTests
     [Fact]
     public void A_transfer_makes_the_target_lead_at_once_and_refuses_proposals_meanwhile()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.CutBoth(1, 2);
         cluster.Propose(1, "a");
         cluster.Settle();
@@ -181,7 +181,7 @@ public class ReadAndTransferTests
     [Fact]
     public void A_transfer_that_does_not_happen_within_an_election_timeout_is_given_up()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.CutBoth(1, 2);
         cluster[1].Node.TransferLeadership(new NodeId(2));
 
@@ -194,7 +194,7 @@ public class ReadAndTransferTests
     [Fact]
     public void A_transfer_goes_to_a_voter_only()
     {
-        var cluster = new TestCluster(voters: 3, learners: 1).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, learners: 1).Elect(1);
 
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, cluster[1].Node.TransferLeadership(new NodeId(4)));
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, cluster[1].Node.TransferLeadership(new NodeId(9)));
@@ -204,7 +204,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Check_quorum_a_leader_cut_off_from_its_quorum_steps_down_within_an_election_timeout()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Tick(20);
         cluster.Isolate(1);
 
@@ -216,7 +216,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_16_a_replica_that_returns_from_a_partition_does_not_raise_the_term()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Isolate(3);
         cluster.Tick(100);
         Assert.Equal(new Term(1), cluster[3].Node.Term);
@@ -232,7 +232,7 @@ public class ReadAndTransferTests
     [InlineData(2, 3)]
     public void Trap_16_one_broken_link_leaves_one_stable_leader(int a, int b)
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.CutBoth(a, b);
         cluster.Tick(120);
 
@@ -247,7 +247,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_16_a_leader_that_cannot_hear_anybody_gives_way_to_those_that_can()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Cut(2, 1);
         cluster.Cut(3, 1);
 
@@ -260,7 +260,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Trap_16_a_lagging_follower_in_contact_with_its_leader_never_campaigns()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[3].Preload(1, 1);
         cluster.Propose(1, [.. Enumerable.Range(0, 50).Select(each => $"v{each}")]);
 
@@ -279,7 +279,7 @@ public class ReadAndTransferTests
     [Fact]
     public void Priority_lets_the_preferred_replica_campaign_first()
     {
-        var cluster = new TestCluster(3, configure: options => options with
+        var cluster = new RaftTestCluster(3, configure: options => options with
         {
             Priority = options.SelfId.Value == 2 ? RaftOptions.PriorityMax : 0,
         });

@@ -9,7 +9,7 @@ public class ReadyContractTests
     [Fact]
     public void Nothing_owed_means_no_ready()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
 
         Assert.False(cluster[1].Node.TryTakeReady(out _));
         cluster[1].Node.Tick();
@@ -19,7 +19,7 @@ public class ReadyContractTests
     [Fact]
     public void Trap_33_inputs_between_taking_a_ready_and_advancing_it_are_refused_loudly()
     {
-        var node = new TestCluster(1)[1].Node;
+        var node = new RaftTestCluster(1)[1].Node;
         node.Campaign();
         Assert.True(node.TryTakeReady(out var ready));
         var hardState = ready.HardState!.Value;

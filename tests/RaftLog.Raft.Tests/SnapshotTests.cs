@@ -7,7 +7,7 @@ namespace RaftLog.Raft.Tests;
 public class SnapshotTests
 {
     private static readonly SnapshotDescriptor AtFive =
-        new(new LogIndex(5), new Term(2), new Offset(5), RaftConfiguration.Create(TestCluster.Members(1, 3)), Length: 8);
+        new(new LogIndex(5), new Term(2), new Offset(5), RaftConfiguration.Create(RaftTestCluster.Members(1, 3)), Length: 8);
 
     [Fact]
     public void A_follower_whose_next_entry_is_gone_gets_the_snapshot_and_then_the_rest()
@@ -71,15 +71,15 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_a_snapshot_at_or_below_the_commit_index_is_acknowledged_and_changes_nothing()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 2, 2, 2, 2, 2);
         cluster.Append(1, 2, term: 2, prev: (7, 2), commit: 6);
         cluster.Network.Clear();
 
         Offer(cluster, AtFive);
 
-        var answer = cluster.TakeLast(RaftMessageKind.InstallSnapshotResponse, 2, 1);
-        Assert.True(answer.SnapshotDone);
+        var response = cluster.TakeLast(RaftMessageKind.InstallSnapshotResponse, 2, 1);
+        Assert.True(response.SnapshotDone);
         Assert.Empty(cluster[2].Installed);
         Assert.Equal(new LogIndex(7), cluster[2].Node.LastIndex);
     }
@@ -87,7 +87,7 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_a_late_snapshot_below_the_logs_own_boundary_changes_nothing()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 2, 2, 2, 2, 2);
         cluster.Append(1, 2, term: 2, prev: (7, 2), commit: 7);
         cluster[2].Compact(new LogIndex(6));
@@ -103,7 +103,7 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_a_log_that_holds_the_snapshots_last_entry_keeps_what_follows_it()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 2, 2, 2, 2, 2);
 
         Offer(cluster, AtFive);
@@ -116,9 +116,9 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_a_log_that_conflicts_is_discarded_as_a_whole_with_its_configuration()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 1, 1, 1, 1, 1, 1);
-        var snapshot = AtFive with { Configuration = RaftConfiguration.Create(TestCluster.Members(1, 2)) };
+        var snapshot = AtFive with { Configuration = RaftConfiguration.Create(RaftTestCluster.Members(1, 2)) };
 
         Offer(cluster, snapshot);
 
@@ -131,7 +131,7 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_while_a_snapshot_is_installed_the_log_stands_still_and_nobody_campaigns()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 2, 1, 1, 1);
         cluster[2].AutoInstall = false;
         Offer(cluster, AtFive);
@@ -153,7 +153,7 @@ public class SnapshotTests
     [Fact]
     public void Trap_11_of_two_snapshots_in_flight_the_newer_wins_and_the_older_is_inert()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         var newer = AtFive with { LastIndex = new LogIndex(9), EndOffset = new Offset(9) };
 
         Chunk(cluster, AtFive, offset: 0, length: 4);
@@ -165,23 +165,23 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void Figure_13_rule_1_a_snapshot_of_an_old_term_is_refused_at_once_and_told_the_present_one()
+    public void Figure_13_rule_1_a_snapshot_of_an_old_term_is_rejected_at_once_with_the_current_term()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 5, 1);
 
         Offer(cluster, AtFive);
 
-        var answer = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
-        Assert.Equal((true, new Term(5)), (answer.Rejected, answer.Term));
+        var response = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
+        Assert.Equal((true, new Term(5)), (response.Rejected, response.Term));
         Assert.Empty(cluster[2].Installed);
         Assert.Equal("1@1", cluster[2].LogText());
     }
 
     [Fact]
-    public void Figure_13_rules_2_to_4_chunks_are_written_at_their_offsets_in_order_and_each_is_answered()
+    public void Figure_13_rules_2_to_4_chunks_are_written_at_their_offsets_in_order_and_each_gets_a_response()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
 
         // Not the first: it is not written, and the answer says where to begin.
         Chunk(cluster, AtFive, offset: 4, length: 4);
@@ -204,7 +204,7 @@ public class SnapshotTests
     [Fact]
     public void Malformed_chunks_change_nothing()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         var whole = Message(AtFive, offset: 0, length: 8);
 
         cluster.Give(whole with { SnapshotOffset = -1 });
@@ -221,7 +221,7 @@ public class SnapshotTests
     [Fact]
     public void A_leader_without_a_snapshot_that_reaches_its_boundary_asks_for_one()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Isolate(3);
         cluster.Propose(1, "a", "b", "c");
         cluster.Settle();
@@ -235,9 +235,9 @@ public class SnapshotTests
     }
 
     [Fact]
-    public void A_follower_heard_again_after_a_trim_past_its_next_entry_gets_a_snapshot_and_no_probe()
+    public void A_follower_that_returns_after_a_trim_past_its_next_entry_gets_a_snapshot_and_no_probe()
     {
-        var cluster = new TestCluster(3, configure: options => options with { MaxInflightMessages = 1 }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options => options with { MaxInflightMessages = 1 }).Elect(1);
         cluster.Tick(4);
         cluster.Isolate(3);
 
@@ -259,9 +259,9 @@ public class SnapshotTests
         Assert.Equal(cluster[1].Node.LastIndex, cluster[3].Node.LastIndex);
     }
 
-    private static TestCluster Lagging(int chunkBytes, long bytesPerTick = 1 << 20)
+    private static RaftTestCluster Lagging(int chunkBytes, long bytesPerTick = 1 << 20)
     {
-        var cluster = new TestCluster(3, configure: options => options with
+        var cluster = new RaftTestCluster(3, configure: options => options with
         {
             SnapshotChunkBytes = chunkBytes,
             SnapshotBytesPerTick = bytesPerTick,
@@ -275,13 +275,13 @@ public class SnapshotTests
         return cluster;
     }
 
-    private static void Offer(TestCluster cluster, SnapshotDescriptor snapshot) => Chunk(cluster, snapshot, 0, (int)snapshot.Length);
+    private static void Offer(RaftTestCluster cluster, SnapshotDescriptor snapshot) => Chunk(cluster, snapshot, 0, (int)snapshot.Length);
 
-    private static void Chunk(TestCluster cluster, SnapshotDescriptor snapshot, long offset, int length) =>
+    private static void Chunk(RaftTestCluster cluster, SnapshotDescriptor snapshot, long offset, int length) =>
         cluster.Give(Message(snapshot, offset, length));
 
     private static RaftMessage Message(SnapshotDescriptor snapshot, long offset, int length) =>
-        TestCluster.Compose(RaftMessageKind.InstallSnapshot, 1, 2, term: 2) with
+        RaftTestCluster.Compose(RaftMessageKind.InstallSnapshot, 1, 2, term: 2) with
         {
             Snapshot = snapshot,
             SnapshotOffset = offset,

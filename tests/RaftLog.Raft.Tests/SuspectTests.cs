@@ -50,7 +50,7 @@ public class SuspectTests
     [Fact]
     public void A_crash_that_loses_an_unflushed_tail_is_no_reason_for_suspicion()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[3].AutoFlush = false;
         cluster.Propose(1, "a", "b");
         cluster.Settle();
@@ -91,7 +91,7 @@ public class SuspectTests
     }
 
     [Fact]
-    public void Without_a_clean_majority_all_voters_are_heard_the_best_log_wins_and_the_risk_is_named()
+    public void Without_a_clean_majority_all_voters_are_consulted_the_best_log_wins_and_the_risk_is_reported()
     {
         var cluster = Restarted(suspects: [1, 2, 3], down: []);
         cluster[1].Log.LoseFrom(new LogIndex(3));
@@ -124,7 +124,7 @@ public class SuspectTests
     public void A_refilling_replica_does_not_elect_itself()
     {
         // Its log, while it is filled, brings back configurations of long ago: here one in which it is the only voter.
-        var cluster = new TestCluster(1).Elect(1);
+        var cluster = new RaftTestCluster(1).Elect(1);
         cluster[1].IsRefillingOnRestart = true;
         cluster.Crash(1);
         cluster.Restart(1);
@@ -139,8 +139,8 @@ public class SuspectTests
     [InlineData(true)]
     public void A_log_that_went_back_to_before_its_leader_voted_does_not_stand_alone(bool hasStaleFloor)
     {
-        var cluster = new TestCluster(voters: 1, strangers: 2).Elect(1);
-        cluster[1].Node.ProposeConfiguration(new() { AddVoters = [TestCluster.MemberOf(2), TestCluster.MemberOf(3)] }, appendTimeMs: 0);
+        var cluster = new RaftTestCluster(voters: 1, nonMembers: 2).Elect(1);
+        cluster[1].Node.ProposeConfiguration(new() { AddVoters = [RaftTestCluster.MemberOf(2), RaftTestCluster.MemberOf(3)] }, appendTimeMs: 0);
         cluster.Settle();
         cluster.Crash(1);
         cluster.Tick(120);
@@ -166,7 +166,7 @@ public class SuspectTests
     [Fact]
     public void A_leader_on_its_way_out_is_no_sign_that_the_group_has_gone_on()
     {
-        var cluster = new TestCluster(4).Elect(1);
+        var cluster = new RaftTestCluster(4).Elect(1);
         cluster.Crash(4);
         (cluster[4].IsSuspectOnRestart, cluster[4].AutoFlush) = (true, false);
         cluster.Restart(4);
@@ -194,7 +194,7 @@ public class SuspectTests
     [Fact]
     public void One_of_two_voters_leads_without_loss_when_the_other_lost_its_log()
     {
-        var cluster = new TestCluster(2).Elect(1);
+        var cluster = new RaftTestCluster(2).Elect(1);
         cluster.Propose(1, "a", "b");
         cluster.Settle();
         cluster.Crash(1);
@@ -212,9 +212,9 @@ public class SuspectTests
     [InlineData(true)]
     public void A_refilling_majority_does_not_elect_a_replica_that_missed_a_membership_change(bool hasFloor)
     {
-        var cluster = new TestCluster(voters: 3, strangers: 2).Elect(2);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 2).Elect(2);
         cluster.Isolate(1);
-        cluster[2].Node.ProposeConfiguration(new() { AddVoters = [TestCluster.MemberOf(4), TestCluster.MemberOf(5)] }, appendTimeMs: 0);
+        cluster[2].Node.ProposeConfiguration(new() { AddVoters = [RaftTestCluster.MemberOf(4), RaftTestCluster.MemberOf(5)] }, appendTimeMs: 0);
         cluster.Tick(8);
         Assert.Equal("voters(1,2,3,4,5)", cluster[4].Node.Configuration.ToString());
         var floor = hasFloor ? new LogPosition(cluster[2].Node.Term, cluster[2].Node.ConfigurationIndex) : (LogPosition?)null;
@@ -304,7 +304,7 @@ public class SuspectTests
         cluster.Tick(120);
         var leader = cluster.Leader!.Node;
 
-        leader.ProposeConfiguration(new() { AddLearners = [TestCluster.MemberOf(4)] }, appendTimeMs: 0);
+        leader.ProposeConfiguration(new() { AddLearners = [RaftTestCluster.MemberOf(4)] }, appendTimeMs: 0);
         cluster.Tick(8);
 
         Assert.Equal(new LogPosition(leader.Term, leader.ConfigurationIndex), cluster[3].Node.ElectionFloor);
@@ -331,7 +331,7 @@ public class SuspectTests
         RestartEmpty(cluster, 3);
         cluster.ForgetLeader(3);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.PreVoteRequest, from: 1, to: 3, term: 1) with { CampaignTerm = new Term(2) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.PreVoteRequest, from: 1, to: 3, term: 1) with { CampaignTerm = new Term(2) });
 
         Assert.True(cluster.TakeLast(RaftMessageKind.PreVoteResponse, from: 3, to: 1) is { Rejected: true, Urgent: true });
     }
@@ -339,7 +339,7 @@ public class SuspectTests
     [Fact]
     public void A_leader_keeps_its_leadership_while_no_successor_can_be_elected()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Crash(3);
         cluster.Crash(2);
         cluster[2].IsSuspectOnRestart = true;
@@ -358,12 +358,12 @@ public class SuspectTests
     [Fact]
     public void A_suspect_witness_does_not_become_refilling_under_a_leader_that_was_no_first_voter()
     {
-        var cluster = new TestCluster(voters: 3, strangers: 1, hasWitness: true).Elect(1);
+        var cluster = new RaftTestCluster(voters: 3, nonMembers: 1, hasWitness: true).Elect(1);
         cluster.Crash(3);
         cluster[3].IsSuspectOnRestart = true;
         cluster.Restart(3);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.Heartbeat, from: 4, to: 3, term: 2) with { ToReplica = cluster[3].Node.ReplicaUuid, Sequence = 1 });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.Heartbeat, from: 4, to: 3, term: 2) with { ToReplica = cluster[3].Node.ReplicaUuid, Sequence = 1 });
 
         Assert.Equal((new NodeId(4), true, false), (cluster[3].Node.LeaderId, cluster[3].Node.IsSuspect, cluster[3].Node.IsRefilling));
     }
@@ -371,7 +371,7 @@ public class SuspectTests
     [Fact]
     public void A_learner_that_committed_what_suspects_lost_stops_instead_of_joining_two_histories()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         for (var sent = 0; sent < 2; sent++)
         {
             // The first message of a term counts as a probe.
@@ -390,7 +390,7 @@ public class SuspectTests
     [Fact]
     public void A_learner_that_trimmed_what_suspects_lost_stops_before_it_acknowledges_what_it_does_not_hold()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         for (var sent = 0; sent < 2; sent++) cluster.Append(1, 3, term: 1, prev: (0, 0), commit: 5, 1, 1, 1, 1, 1);
         cluster.Settle();
         cluster[3].Log.TrimTo(new LogIndex(5));
@@ -401,7 +401,7 @@ public class SuspectTests
         Assert.Throws<InvariantBrokenException>(() => cluster.Append(2, 3, term: 3, prev: (2, 1), commit: 2, 3));
     }
 
-    private static void RestartEmpty(TestCluster cluster, int id, LogPosition? floor = null)
+    private static void RestartEmpty(RaftTestCluster cluster, int id, LogPosition? floor = null)
     {
         cluster[id].ElectionFloorOnRestart = floor;
         cluster[id].Log.LoseFrom(new LogIndex(1));
@@ -409,9 +409,9 @@ public class SuspectTests
         cluster.Restart(id);
     }
 
-    private static TestCluster Restarted(int[] suspects, int[] down)
+    private static RaftTestCluster Restarted(int[] suspects, int[] down)
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a", "b");
         cluster.Settle();
         foreach (var id in (int[])[1, 2, 3])
@@ -426,9 +426,9 @@ public class SuspectTests
     }
 
     /// <summary>Node 3 has lost what it had acknowledged, and its answers say so.</summary>
-    private static TestCluster WithLostTail()
+    private static RaftTestCluster WithLostTail()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a", "b", "c");
         cluster.Settle();
         cluster.Crash(3);

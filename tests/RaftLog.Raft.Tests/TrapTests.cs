@@ -21,9 +21,9 @@ public class TrapTests
     [Fact]
     public void Trap_01_a_vote_leaves_only_when_it_is_durable_and_a_restart_remembers_it()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[3].AutoPersist = false;
-        var ask = (int from) => TestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
+        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
 
         cluster.Give(ask(1));
         Assert.Empty(cluster.Network);
@@ -42,9 +42,9 @@ public class TrapTests
     [Fact]
     public void Trap_01_a_crash_before_the_vote_is_durable_leaves_it_free()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[3].AutoPersist = false;
-        var ask = (int from) => TestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
+        var ask = (int from) => RaftTestCluster.Compose(RaftMessageKind.VoteRequest, from, 3, term: 1) with { CampaignTerm = new Term(1) };
         cluster.Give(ask(1));
 
         cluster.Crash(3, loseUnflushed: true);
@@ -58,13 +58,13 @@ public class TrapTests
     [Fact]
     public void Trap_01_a_candidate_does_not_count_its_own_vote_before_it_is_durable()
     {
-        var cluster = new TestCluster(2, configure: options => options with { PreVote = false });
+        var cluster = new RaftTestCluster(2, configure: options => options with { PreVote = false });
         cluster[1].AutoPersist = false;
         cluster[1].Node.Campaign();
         cluster.Pump();
 
         Assert.Empty(cluster.Network);
-        cluster.Give(TestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
         Assert.Equal(RaftRole.Candidate, cluster[1].Node.Role);
 
         cluster[1].Persist();
@@ -74,7 +74,7 @@ public class TrapTests
     [Fact]
     public void Trap_02_no_message_carries_a_term_that_is_not_durable()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].AutoPersist = false;
 
         cluster.Append(1, 2, term: 5, prev: (0, 0), commit: 0);
@@ -89,7 +89,7 @@ public class TrapTests
     [Fact]
     public void Trap_03_duplicates_heartbeats_and_empty_appends_acknowledge_only_what_is_durable()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 1, 1, 1, 1, 1);
         cluster[2].AutoFlush = false;
         cluster.Append(1, 2, term: 1, prev: (4, 1), commit: 0, 1, 1, 1, 1, 1);
@@ -101,7 +101,7 @@ public class TrapTests
         cluster.Append(1, 2, term: 1, prev: (9, 1), commit: 0);
         Assert.DoesNotContain(cluster.Network, packet => packet.Message.AckableIndex > new LogIndex(4));
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 1) with { Sequence = 50 });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 1) with { Sequence = 50 });
         var heartbeat = cluster.TakeLast(RaftMessageKind.HeartbeatResponse, 2, 1);
         Assert.Equal((new LogIndex(9), new LogIndex(4)), (heartbeat.MatchIndex, heartbeat.AckableIndex));
 
@@ -113,20 +113,20 @@ public class TrapTests
     [Fact]
     public void Trap_03_a_restarted_replica_acknowledges_nothing_its_leader_has_not_validated()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 1, 1, 1, 1);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 2) with { Sequence = 1, CommitIndex = new LogIndex(3) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.Heartbeat, 1, 2, term: 2) with { Sequence = 1, CommitIndex = new LogIndex(3) });
 
-        var answer = cluster.TakeLast(RaftMessageKind.HeartbeatResponse, 2, 1);
-        Assert.Equal((LogIndex.Zero, LogIndex.Zero), (answer.MatchIndex, answer.AckableIndex));
+        var response = cluster.TakeLast(RaftMessageKind.HeartbeatResponse, 2, 1);
+        Assert.Equal((LogIndex.Zero, LogIndex.Zero), (response.MatchIndex, response.AckableIndex));
         Assert.Equal(LogIndex.Zero, cluster[2].Node.CommitIndex);
     }
 
     [Fact]
     public void Trap_04_a_leader_counts_itself_only_for_what_its_own_disk_has()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[1].AutoFlush = false;
         cluster.CutBoth(1, 3);
 
@@ -141,7 +141,7 @@ public class TrapTests
     [Fact]
     public void Trap_04_followers_alone_may_commit_what_a_slow_leader_has_not_flushed()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[1].AutoFlush = false;
 
         cluster.Propose(1, "a");
@@ -154,7 +154,7 @@ public class TrapTests
     [Fact]
     public void Trap_05_an_entry_of_an_older_term_commits_only_with_one_of_the_own()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(2, 1, 2);
         cluster[2].Preload(2, 1, 2);
         cluster.ForgetLeader(1, 2, 3);
@@ -173,7 +173,7 @@ public class TrapTests
     [Fact]
     public void Trap_06_a_follower_commits_no_further_than_this_request_validated()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1);
 
         cluster.Append(2, 1, term: 2, prev: (9, 1), commit: 11);
@@ -185,7 +185,7 @@ public class TrapTests
     [Fact]
     public void Trap_07_delayed_and_duplicated_appends_never_truncate_without_a_conflict()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 1, 1, 1, 1, 1);
 
         cluster.Append(1, 2, term: 1, prev: (4, 1), commit: 9, 1, 1, 1, 1, 1);
@@ -200,12 +200,12 @@ public class TrapTests
     [Fact]
     public void Trap_07_what_is_committed_is_never_truncated()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].Preload(term: 1, 1, 1);
         cluster.Append(1, 2, term: 1, prev: (2, 1), commit: 2);
 
         var entry = new LogEntry { Kind = EntryKind.NoOp, Index = new LogIndex(2), Term = new Term(2), BaseOffset = new Offset(1) };
-        var append = TestCluster.Compose(RaftMessageKind.AppendEntries, 3, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
+        var append = RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 3, 2, term: 2) with { PrevIndex = new LogIndex(1), PrevTerm = new Term(1) };
 
         // Committed entries are skipped, never compared again: the append changes nothing.
         cluster.Give(append, entry);
@@ -216,7 +216,7 @@ public class TrapTests
     [Fact]
     public void Trap_09_a_log_ahead_of_the_hard_state_refuses_to_start()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
 
         Assert.Throws<InvalidHardStateException>(() => cluster[1].Preload(term: 2, 1, 3));
     }
@@ -224,7 +224,7 @@ public class TrapTests
     [Fact]
     public void Trap_09_no_entry_enters_the_log_before_its_term_is_durable()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[2].AutoPersist = false;
 
         cluster.Append(1, 2, term: 1, prev: (0, 0), commit: 0, 1);
@@ -238,7 +238,7 @@ public class TrapTests
     [Fact]
     public void Trap_26_what_a_deposed_leader_had_pending_is_not_committed_by_a_successor_that_passes_its_index()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Isolate(1);
         cluster.Propose(1, "lost");
         cluster.Network.Clear();
@@ -259,12 +259,12 @@ public class TrapTests
     [Fact]
     public void Trap_27_a_restarted_leader_never_leads_its_term_again()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Crash(1, loseUnflushed: true);
         cluster.Restart(1);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
-        cluster.Give(TestCluster.Compose(RaftMessageKind.VoteResponse, 3, 1, term: 1) with { CampaignTerm = new Term(1) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 2, 1, term: 1) with { CampaignTerm = new Term(1) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.VoteResponse, 3, 1, term: 1) with { CampaignTerm = new Term(1) });
         Assert.Equal(RaftRole.Follower, cluster[1].Node.Role);
 
         cluster.ForgetLeader(1, 2, 3);
@@ -275,7 +275,7 @@ public class TrapTests
     [Fact]
     public void Trap_31_a_flush_of_overwritten_entries_is_inert_even_when_the_same_entries_are_written_again()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(term: 1, 1);
         cluster[1].AutoFlush = false;
         cluster.Contact(2, 1, term: 2);
@@ -297,12 +297,12 @@ public class TrapTests
     [Fact]
     public void Trap_31_a_rejection_that_was_overtaken_sends_nothing_again()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a", "b");
         cluster.Settle();
         var before = cluster.Sent[RaftMessageKind.AppendEntries];
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
         {
             Rejected = true,
             PrevIndex = new LogIndex(2),
@@ -319,7 +319,7 @@ public class TrapTests
     [Fact]
     public void Trap_31_a_follower_whose_old_tail_is_back_after_a_crash_is_brought_up_again()
     {
-        var cluster = new TestCluster(3);
+        var cluster = new RaftTestCluster(3);
         cluster[1].Preload(1, 1);
         cluster[2].Preload(1, 1);
         cluster[3].Preload(1, 1, 1, 1, 1);
@@ -343,9 +343,9 @@ public class TrapTests
 
     /// <summary>It leads again in the very term that the answer was to tell it of.</summary>
     [Fact]
-    public void Trap_31_an_answer_to_a_leader_of_long_ago_says_nothing_to_it_when_it_leads_again()
+    public void Trap_31_a_reelected_leader_ignores_responses_from_its_earlier_term()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster.Propose(1, "a", "b");
         cluster.Settle();
         cluster.ForgetLeader(1, 2, 3);
@@ -354,28 +354,28 @@ public class TrapTests
         cluster.Tick(10, settle: false);
         var latest = cluster.Find(RaftMessageKind.Heartbeat, 1, 2).Message;
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 1) with
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.AppendEntries, 1, 2, term: 1) with
         {
             PrevIndex = new LogIndex(2),
             PrevTerm = new Term(1),
             Sequence = latest.Sequence,
         });
-        var answer = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
+        var response = cluster.TakeLast(RaftMessageKind.AppendEntriesResponse, 2, 1);
         cluster.Network.Clear();
-        cluster.Give(answer);
+        cluster.Give(response);
 
         Assert.True(cluster[1].Node.IsLeader);
-        Assert.Equal((cluster[1].Node.Term, 0L), (answer.Term, answer.Sequence));
+        Assert.Equal((cluster[1].Node.Term, 0L), (response.Term, response.Sequence));
         Assert.True(cluster[1].Node.TryGetProgress(new NodeId(2), out var progress));
         Assert.False(progress.LostAcknowledgedTail);
     }
 
     [Fact]
-    public void Trap_19_an_answer_of_a_stranger_deposes_nobody()
+    public void Trap_19_a_response_from_a_non_member_deposes_no_leader()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
 
-        cluster.Give(TestCluster.Compose(RaftMessageKind.HeartbeatResponse, 2, 1, term: 9) with { FromReplica = TestCluster.UuidOf(2, 1) });
+        cluster.Give(RaftTestCluster.Compose(RaftMessageKind.HeartbeatResponse, 2, 1, term: 9) with { FromReplica = RaftTestCluster.UuidOf(2, 1) });
 
         Assert.Equal((true, new Term(1)), (cluster[1].Node.IsLeader, cluster[1].Node.Term));
     }
@@ -383,11 +383,11 @@ public class TrapTests
     [Fact]
     public void Trap_31_answers_of_an_older_term_or_from_another_incarnation_are_inert()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[1].AutoFlush = false;
         cluster.Propose(1, "a");
         cluster.Network.Clear();
-        var answer = TestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
+        var response = RaftTestCluster.Compose(RaftMessageKind.AppendEntriesResponse, 2, 1, term: 1) with
         {
             MatchIndex = new LogIndex(2),
             AckableIndex = new LogIndex(2),
@@ -395,11 +395,11 @@ public class TrapTests
             Sequence = 3,
         };
 
-        cluster.Give(answer with { Term = Term.Zero });
-        cluster.Give(answer with { FromReplica = TestCluster.UuidOf(2, 1) });
-        cluster.Give(answer with { ToReplica = TestCluster.UuidOf(1, 1) });
-        cluster.Give(answer with { Sequence = 1_000_000 });
-        cluster.Give(answer with { MatchIndex = new LogIndex(99), AckableIndex = new LogIndex(99) });
+        cluster.Give(response with { Term = Term.Zero });
+        cluster.Give(response with { FromReplica = RaftTestCluster.UuidOf(2, 1) });
+        cluster.Give(response with { ToReplica = RaftTestCluster.UuidOf(1, 1) });
+        cluster.Give(response with { Sequence = 1_000_000 });
+        cluster.Give(response with { MatchIndex = new LogIndex(99), AckableIndex = new LogIndex(99) });
 
         Assert.True(cluster[1].Node.TryGetProgress(new NodeId(2), out var progress));
         Assert.Equal(new LogIndex(1), progress.AckableIndex);

@@ -11,7 +11,7 @@ public class WillingnessTests
     [InlineData(Willingness.Unwilling)]
     public void A_target_that_declines_gives_the_leadership_back_at_once(Willingness willingness)
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = willingness;
 
         Assert.Equal(ProposeResult.Accepted, cluster[1].Node.TransferLeadership(new NodeId(2)));
@@ -28,7 +28,7 @@ public class WillingnessTests
     [Fact]
     public void A_late_refusal_does_not_end_a_transfer_to_another()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = Willingness.Unwilling;
         cluster[1].Node.TransferLeadership(new NodeId(2));
         cluster.Settle(message => message.Kind != RaftMessageKind.AppendEntriesResponse);
@@ -47,7 +47,7 @@ public class WillingnessTests
     [Fact]
     public void The_unwilling_never_campaign_and_vote_like_any_other()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = Willingness.Unwilling;
         cluster.Isolate(1);
 
@@ -63,7 +63,7 @@ public class WillingnessTests
     [Fact]
     public void The_reluctant_lead_when_nobody_else_will()
     {
-        var cluster = new TestCluster(3).Elect(1);
+        var cluster = new RaftTestCluster(3).Elect(1);
         cluster[2].Node.Willingness = Willingness.Reluctant;
         cluster[3].Node.Willingness = Willingness.Unwilling;
         cluster.Crash(1);
@@ -76,11 +76,11 @@ public class WillingnessTests
     [Fact]
     public void A_learner_that_is_behind_gets_so_much_per_tick_and_voters_get_everything()
     {
-        var cluster = new TestCluster(3, strangers: 1, configure: options => options with { MaxAppendBytes = 1 }).Elect(1);
+        var cluster = new RaftTestCluster(3, nonMembers: 1, configure: options => options with { MaxAppendBytes = 1 }).Elect(1);
         cluster.Cut(1, 4);
         for (var i = 0; i < 40; i++) cluster.Propose(1, "entry");
         cluster[1].Node.LearnerBytesPerTick = 2;
-        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [TestCluster.MemberOf(4)] }, 0);
+        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
         cluster.Settle();
         cluster.Heal();
         cluster.Tick(2);
@@ -98,7 +98,7 @@ public class WillingnessTests
     [Fact]
     public void In_sync_is_who_durably_holds_what_was_the_end_a_while_ago()
     {
-        var cluster = new TestCluster(3, configure: options => options with { InSyncTicks = 20 }).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: options => options with { InSyncTicks = 20 }).Elect(1);
         cluster.Tick(2);
         for (var i = 0; i < 60; i++)
         {
@@ -122,9 +122,9 @@ public class WillingnessTests
     [Fact]
     public void The_committed_configuration_is_the_old_one_until_the_new_one_is_committed()
     {
-        var cluster = new TestCluster(3, strangers: 1).Elect(1);
+        var cluster = new RaftTestCluster(3, nonMembers: 1).Elect(1);
         cluster.Isolate(1);
-        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [TestCluster.MemberOf(4)] }, 0);
+        cluster[1].Node.ProposeConfiguration(new RaftConfigurationChange { AddLearners = [RaftTestCluster.MemberOf(4)] }, 0);
         cluster.Pump();
         Assert.Single(cluster[1].Node.Configuration.Learners);
         Assert.Empty(cluster[1].Node.CommittedConfiguration.Learners);

@@ -9,7 +9,7 @@ public class WitnessTests
     [Fact]
     public void A_witness_never_campaigns()
     {
-        var cluster = new TestCluster(3, hasWitness: true);
+        var cluster = new RaftTestCluster(3, hasWitness: true);
         cluster.Crash(1);
         cluster.Crash(2);
 
@@ -126,7 +126,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void A_witness_is_told_of_no_entry_that_no_copy_has_on_its_disk()
+    public void A_witness_receives_only_entries_that_a_full_replica_has_on_disk()
     {
         var cluster = Ready();
         cluster.Crash(2);
@@ -188,7 +188,7 @@ public class WitnessTests
     }
 
     [Fact]
-    public void What_only_the_lost_leader_and_the_witness_know_keeps_the_other_copy_from_leading()
+    public void Entries_known_only_to_the_lost_leader_and_the_witness_keep_the_other_replica_from_leading()
     {
         var cluster = Ready();
         cluster.Isolate(2);
@@ -279,7 +279,7 @@ public class WitnessTests
     [Fact]
     public void A_witness_keeps_terms_and_no_records_whatever_it_is_sent()
     {
-        var cluster = new TestCluster(3, hasWitness: true);
+        var cluster = new RaftTestCluster(3, hasWitness: true);
         var message = cluster.From(1, RaftMessageKind.Heartbeat, to: 3) with { Term = new Term(2) };
         cluster.Give(message);
         cluster.Give(
@@ -301,9 +301,9 @@ public class WitnessTests
         Assert.Equal(ProposeResult.ConfigurationChangeRefused, cluster[1].Node.ProposeConfiguration(change, 0));
     }
 
-    private static TestCluster Ready(Func<RaftOptions, RaftOptions>? configure = null)
+    private static RaftTestCluster Ready(Func<RaftOptions, RaftOptions>? configure = null)
     {
-        var cluster = new TestCluster(3, configure: configure, hasWitness: true).Elect(1);
+        var cluster = new RaftTestCluster(3, configure: configure, hasWitness: true).Elect(1);
         cluster.Tick(20);
         return cluster;
     }

@@ -62,7 +62,7 @@ public class Lz4FramingTests
     }
 
     [Fact]
-    public void What_is_written_here_is_read_by_all_at_every_level_and_size()
+    public void Compressed_output_is_readable_by_all_decoders_at_every_level_and_size()
     {
         var random = new Random(7);
         foreach (var size in (int[])[1, 1000, 65_536, 300_000])

@@ -110,7 +110,7 @@ public class RecordScannerTests
     }
 
     [Fact]
-    public void Search_stops_at_the_record_it_wants_even_if_damage_follows()
+    public void Search_stops_at_the_record_it_wants_even_if_corruption_follows()
     {
         var block = Three().AsSpan(61).ToArray();
         block[^1] = 0x7F;

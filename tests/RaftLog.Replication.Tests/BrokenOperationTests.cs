@@ -8,11 +8,11 @@ namespace RaftLog.Replication.Tests;
 public sealed class BrokenOperationTests
 {
     [Fact]
-    public void Who_waits_behind_an_operation_that_throws_is_answered_and_so_is_who_waits_for_it()
+    public void An_operation_that_throws_completes_its_own_waiter_and_those_queued_behind_it()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         Task? description = null;
         var broken = new Decision(() => throw new InvalidOperationException("broken"));
 
@@ -20,30 +20,30 @@ public sealed class BrokenOperationTests
         partition.Replica.Commands.Submit(new Decision(() =>
         {
             partition.Replica.Commands.Submit(broken);
-            partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 0);
+            partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
             description = partition.Replica.Members.DescribeOwnAsync();
         }));
 
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(CommandOutcome.StorageError, broken.Outcome);
-        Assert.Equal(ProduceStatus.StorageError, answers[0].Status);
+        Assert.Equal(ProduceStatus.StorageError, responses[0].Status);
         Assert.True(description!.IsCompletedSuccessfully);
     }
 
     [Fact]
-    public void A_batch_that_waited_for_its_turn_is_answered_when_its_append_throws()
+    public void A_batch_that_waited_for_its_turn_gets_a_response_when_its_append_throws()
     {
         using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { UncommittedBytesTotalMax = 1 });
         var partition = broker.Open();
-        var answers = new Answers();
-        for (var i = 0; i < 3; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, answers, i);
-        Assert.Equal(0, answers.Count);
+        var responses = new RecordingProduceObserver();
+        for (var i = 0; i < 3; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, responses, i);
+        Assert.Equal(0, responses.Count);
 
         broker.Clock.FailsOnce = true;
         broker.Flushes.FlushAll();
 
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
-        Assert.Equal([ProduceStatus.Ok, ProduceStatus.StorageError, ProduceStatus.StorageError], Enumerable.Range(0, 3).Select(i => answers[i].Status));
+        Assert.Equal([ProduceStatus.Ok, ProduceStatus.StorageError, ProduceStatus.StorageError], Enumerable.Range(0, 3).Select(i => responses[i].Status));
     }
 
     private sealed class Decision(Action decide) : ReplicatedCommand

@@ -59,7 +59,7 @@ public class DeadlineWheelTests
     }
 
     [Fact]
-    public void Whatever_is_added_cancelled_and_waited_for_each_deadline_fires_exactly_when_it_should()
+    public void Each_deadline_fires_on_time_for_any_sequence_of_operations()
     {
         Gen.Select(Gen.Int[1, 30_000], Gen.Bool, Gen.Int[0, 500]).Array[1, 60].ForAll(steps =>
         {

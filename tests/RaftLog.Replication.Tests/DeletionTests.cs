@@ -58,7 +58,7 @@ public sealed class DeletionTests
     }
 
     [Fact]
-    public void What_a_crash_kept_from_being_deleted_goes_when_it_is_asked_for_again()
+    public void A_deletion_interrupted_by_a_crash_completes_on_retry()
     {
         var disk = new MemoryDisk();
         using (var run = new Run(disk))
@@ -85,7 +85,7 @@ public sealed class DeletionTests
         var partitions = new[] { deleted, closed }.Select(static broker =>
         {
             var partition = broker.Open();
-            partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Leader, new Answers(), 0);
+            partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Leader, new RecordingProduceObserver(), 0);
             broker.Flushes.FlushAll();
             return partition;
         }).ToList();

@@ -125,9 +125,9 @@ public sealed class FullDiskTests
 
     private static ProduceStatus Produce(Broker broker, Partition partition, int bytes = BatchBytes)
     {
-        var answers = new Answers();
-        partition.Produce(broker.Batch(valueBytes: bytes), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(broker.Batch(valueBytes: bytes), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
-        return answers[0].Status;
+        return responses[0].Status;
     }
 }

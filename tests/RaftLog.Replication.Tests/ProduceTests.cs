@@ -24,72 +24,72 @@ public class ProduceTests
     }
 
     [Fact]
-    public void Acks_all_is_answered_by_the_flush_and_not_before()
+    public void Acks_all_is_acknowledged_only_after_the_flush()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(records: 3), AckLevel.Quorum, answers, 0);
-        Assert.Equal(0, answers.Count);
+        partition.Produce(broker.Batch(records: 3), AckLevel.Quorum, responses, 0);
+        Assert.Equal(0, responses.Count);
         Assert.Equal(0, partition.Status.HighWatermark.Value);
         broker.Flushes.FlushAll();
 
-        Assert.Equal((ProduceStatus.Ok, 0L), (answers[0].Status, answers[0].BaseOffset.Value));
+        Assert.Equal((ProduceStatus.Ok, 0L), (responses[0].Status, responses[0].BaseOffset.Value));
         Assert.Equal(3, partition.Status.HighWatermark.Value);
     }
 
     [Fact]
-    public void Acks_one_is_answered_by_the_append_and_seen_by_consumers_only_when_committed()
+    public void Acks_one_is_acknowledged_on_append_and_visible_to_consumers_only_when_committed()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(), AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch(), AckLevel.Leader, responses, 0);
 
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
         Assert.Equal((1L, 0L), (partition.Status.LogEndOffset.Value, partition.Status.HighWatermark.Value));
         Assert.Null(partition.Read(default, 1000, true, false).Batches);
     }
 
     [Fact]
-    public void Batches_posted_together_get_offsets_in_order_and_one_flush_answers_them_all()
+    public void Batches_posted_together_get_offsets_in_order_and_one_flush_acknowledges_them_all()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        for (var i = 0; i < 10; i++) partition.Produce(broker.Batch(records: 2), AckLevel.Quorum, answers, i);
+        for (var i = 0; i < 10; i++) partition.Produce(broker.Batch(records: 2), AckLevel.Quorum, responses, i);
         Assert.True(broker.Flushes.FlushOne());
 
-        Assert.Equal(Enumerable.Range(0, 10).Select(i => 2L * i), Enumerable.Range(0, 10).Select(i => answers[i].BaseOffset.Value));
+        Assert.Equal(Enumerable.Range(0, 10).Select(i => 2L * i), Enumerable.Range(0, 10).Select(i => responses[i].BaseOffset.Value));
         Assert.Equal(Enumerable.Range(0, 10).Select(i => 2L * i), Broker.ReadAll(partition));
     }
 
     [Fact]
-    public void A_duplicate_is_answered_with_the_original_offset_and_not_before_the_original_is_committed()
+    public void A_duplicate_gets_the_original_offset_and_not_before_the_original_is_committed()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, answers, 0);
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, answers, 1);
-        Assert.Equal(0, answers.Count);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, responses, 0);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, responses, 1);
+        Assert.Equal(0, responses.Count);
         broker.Flushes.FlushAll();
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, answers, 2);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Quorum, responses, 2);
 
-        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal((ProduceStatus.Ok, 0L), (answers[i].Status, answers[i].BaseOffset.Value)));
+        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal((ProduceStatus.Ok, 0L), (responses[i].Status, responses[i].BaseOffset.Value)));
         Assert.Equal(1, partition.Status.LogEndOffset.Value);
     }
 
     [Fact]
-    public void A_duplicate_is_answered_with_the_append_time_of_the_original_also_after_a_restart()
+    public void A_duplicate_gets_the_append_time_of_the_original_also_after_a_restart()
     {
         var disk = new MemoryDisk();
         var first = new Broker(disk);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         Produce(first, slot: 0);
         first.Stop();
 
@@ -97,13 +97,13 @@ public class ProduceTests
         second.Time.Advance(TimeSpan.FromSeconds(1));
         Produce(second, slot: 1);
 
-        Assert.Equal((ProduceStatus.Ok, first.Time.GetUtcNow().ToUnixTimeMilliseconds()), (answers[0].Status, answers[0].LogAppendTimeMs));
-        Assert.Equal((ProduceStatus.Ok, answers[0].LogAppendTimeMs), (answers[1].Status, answers[1].LogAppendTimeMs));
+        Assert.Equal((ProduceStatus.Ok, first.Time.GetUtcNow().ToUnixTimeMilliseconds()), (responses[0].Status, responses[0].LogAppendTimeMs));
+        Assert.Equal((ProduceStatus.Ok, responses[0].LogAppendTimeMs), (responses[1].Status, responses[1].LogAppendTimeMs));
 
         void Produce(Broker broker, int slot)
         {
             var partition = broker.Open();
-            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with { UsesLogAppendTime = true }, AckLevel.Quorum, answers, slot);
+            partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0) with { UsesLogAppendTime = true }, AckLevel.Quorum, responses, slot);
             broker.Flushes.FlushAll();
         }
     }
@@ -114,7 +114,7 @@ public class ProduceTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         Produce(first, partition, slot: 0);
         first.Clock.WallOffset = TimeSpan.FromMinutes(-30);
         Produce(first, partition, slot: 1);
@@ -127,14 +127,14 @@ public class ProduceTests
         second.Clock.WallOffset = TimeSpan.FromHours(1);
         Produce(second, partition, slot: 3);
 
-        var start = answers[0].LogAppendTimeMs;
-        Assert.Equal([start, start, start, start + 3_600_000], Enumerable.Range(0, 4).Select(i => answers[i].LogAppendTimeMs));
+        var start = responses[0].LogAppendTimeMs;
+        Assert.Equal([start, start, start, start + 3_600_000], Enumerable.Range(0, 4).Select(i => responses[i].LogAppendTimeMs));
         using var batches = partition.ReadFromDisk(default, 10_000, true, false).Batches!;
         Assert.All(batches.Batches, batch => Assert.True(RecordBatch.HasValidCrc(batch.Span)));
 
         void Produce(Broker broker, Partition partition, int slot)
         {
-            partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Quorum, answers, slot);
+            partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Quorum, responses, slot);
             broker.Flushes.FlushAll();
         }
     }
@@ -144,14 +144,14 @@ public class ProduceTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
         broker.Clock.WallOffset = TimeSpan.FromDays(365);
-        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, responses, 0);
         broker.Clock.WallOffset = TimeSpan.Zero;
-        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, answers, 1);
+        partition.Produce(broker.Batch() with { UsesLogAppendTime = true }, AckLevel.Leader, responses, 1);
 
-        Assert.Equal(broker.Clock.GetUtcNow().ToUnixTimeMilliseconds(), answers[1].LogAppendTimeMs);
+        Assert.Equal(broker.Clock.GetUtcNow().ToUnixTimeMilliseconds(), responses[1].LogAppendTimeMs);
     }
 
     [Fact]
@@ -159,17 +159,17 @@ public class ProduceTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(2, 7, 1, 0), AckLevel.Leader, answers, 0);
-        partition.Produce(broker.Batch(1, 7, 1, 3), AckLevel.Leader, answers, 1);
-        partition.Produce(broker.Batch(1, 7, 0, 2), AckLevel.Leader, answers, 2);
-        partition.Produce(broker.Batch(1, 7, 2, 5), AckLevel.Leader, answers, 3);
-        partition.Produce(broker.Batch(1, 7, 2, 0), AckLevel.Leader, answers, 4);
+        partition.Produce(broker.Batch(2, 7, 1, 0), AckLevel.Leader, responses, 0);
+        partition.Produce(broker.Batch(1, 7, 1, 3), AckLevel.Leader, responses, 1);
+        partition.Produce(broker.Batch(1, 7, 0, 2), AckLevel.Leader, responses, 2);
+        partition.Produce(broker.Batch(1, 7, 2, 5), AckLevel.Leader, responses, 3);
+        partition.Produce(broker.Batch(1, 7, 2, 0), AckLevel.Leader, responses, 4);
 
         Assert.Equal(
             [ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence, ProduceStatus.InvalidProducerEpoch, ProduceStatus.OutOfOrderSequence, ProduceStatus.Ok],
-            Enumerable.Range(0, 5).Select(i => answers[i].Status));
+            Enumerable.Range(0, 5).Select(i => responses[i].Status));
         Assert.Equal(3, partition.Status.LogEndOffset.Value);
     }
 
@@ -178,12 +178,12 @@ public class ProduceTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(new PartitionSettings { MinInSyncReplicas = 2 });
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 0);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
 
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
         Assert.Equal((1, 1), (partition.InSyncReplicasMin, partition.InSyncCount));
     }
 
@@ -193,26 +193,26 @@ public class ProduceTests
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         disk.CapacityBytes = disk.UsedBytes;
 
-        partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, answers, 0);
+        partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
         Assert.Equal(ReplicaHealth.DiskFull, partition.Status.Health);
 
         // The one that met the full disk is told at once as well; what it sent is still to be written, so its retry is recognised.
-        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (answers[0].Status, answers[1].Status));
+        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (responses[0].Status, responses[1].Status));
 
         disk.CapacityBytes = null;
         broker.Host.RetryAfterDiskFull();
         broker.Flushes.FlushAll();
-        partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, answers, 2);
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 3);
+        partition.Produce(broker.Batch(1, 7, 0, 0, valueBytes: 4000), AckLevel.Quorum, responses, 2);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 3);
         broker.Flushes.FlushAll();
 
-        Assert.Equal((ProduceStatus.Ok, 0L), (answers[2].Status, answers[2].BaseOffset.Value));
-        Assert.Equal((ProduceStatus.Ok, 1L), (answers[3].Status, answers[3].BaseOffset.Value));
+        Assert.Equal((ProduceStatus.Ok, 0L), (responses[2].Status, responses[2].BaseOffset.Value));
+        Assert.Equal((ProduceStatus.Ok, 1L), (responses[3].Status, responses[3].BaseOffset.Value));
         Assert.Equal([0, 1], Broker.ReadAll(partition));
     }
 
@@ -222,18 +222,18 @@ public class ProduceTests
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        var answers = new Answers();
-        partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(broker.Batch(valueBytes: 4 << 20), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
         disk.CapacityBytes = disk.UsedBytes + (100 << 10);
         broker.Time.Advance(new ReplicationOptions().MaintenanceInterval);
         Assert.False(broker.Host.AcceptsProduces);
 
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);
-        partition.Produce(broker.Batch() with { OnlyInTerm = partition.Status.LeaderEpoch }, AckLevel.Quorum, answers, 2);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
+        partition.Produce(broker.Batch() with { OnlyInTerm = partition.Status.LeaderEpoch }, AckLevel.Quorum, responses, 2);
         broker.Flushes.FlushAll();
 
-        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.Ok), (answers[1].Status, answers[2].Status));
+        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.Ok), (responses[1].Status, responses[2].Status));
     }
 
     [Fact]
@@ -242,31 +242,31 @@ public class ProduceTests
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
 
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 0);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
         broker.Flushes.FlushAll();
 
-        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (answers[0].Status, answers[1].Status));
+        Assert.Equal((ProduceStatus.StorageError, ProduceStatus.StorageError), (responses[0].Status, responses[1].Status));
         Assert.Equal(ReplicaHealth.Failed, partition.Status.Health);
         Assert.Equal(ReadStatus.StorageError, partition.Read(default, 1, true, false).Status);
     }
 
     [Fact]
-    public void Closing_a_partition_tells_whoever_waits()
+    public void Closing_a_partition_notifies_waiters()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 0);
 
         broker.Host.DeletePartition(Broker.Group);
-        partition.Produce(broker.Batch(), AckLevel.Quorum, answers, 1);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, responses, 1);
 
-        Assert.Equal((ProduceStatus.Deleted, ProduceStatus.Deleted), (answers[0].Status, answers[1].Status));
+        Assert.Equal((ProduceStatus.Deleted, ProduceStatus.Deleted), (responses[0].Status, responses[1].Status));
         Assert.False(broker.Host.TryGet(Broker.Group, out _));
     }
 }

@@ -17,10 +17,10 @@ public class RecoveryTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open(TinySegments);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         for (var i = 0; i < 40; i++)
         {
-            partition.Produce(first.Batch(1, producerId: 7 + (i % 3), epoch: 0, sequence: i / 3), AckLevel.Quorum, answers, i);
+            partition.Produce(first.Batch(1, producerId: 7 + (i % 3), epoch: 0, sequence: i / 3), AckLevel.Quorum, responses, i);
             first.Flushes.FlushAll();
         }
 
@@ -28,7 +28,7 @@ public class RecoveryTests
         else first.Dispose();
         using var second = new Broker(disk);
         partition = second.Open(TinySegments);
-        var retried = new Answers();
+        var retried = new RecordingProduceObserver();
         partition.Produce(second.Batch(1, producerId: 7, epoch: 0, sequence: 13), AckLevel.Quorum, retried, 0);
         partition.Produce(second.Batch(1, producerId: 8, epoch: 0, sequence: 13), AckLevel.Quorum, retried, 1);
         partition.Produce(second.Batch(1, producerId: 9, epoch: 0, sequence: 12), AckLevel.Quorum, retried, 2);
@@ -45,7 +45,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void Whatever_a_crash_leaves_of_unsynced_bytes_what_was_acknowledged_is_there()
+    public void Acknowledged_data_survives_any_loss_of_unsynced_bytes()
     {
         for (ulong seed = 1; seed <= 60; seed++)
         {
@@ -53,10 +53,10 @@ public class RecoveryTests
             var random = new DeterministicRandom(seed);
             var first = new Broker(disk);
             var partition = first.Open(TinySegments);
-            var answers = new Answers();
+            var responses = new RecordingProduceObserver();
             for (var i = 0; i < 30; i++)
             {
-                partition.Produce(first.Batch(1, 7, 0, i, valueBytes: random.Next(600)), AckLevel.Quorum, answers, i);
+                partition.Produce(first.Batch(1, 7, 0, i, valueBytes: random.Next(600)), AckLevel.Quorum, responses, i);
                 if (random.Chance(0.4)) first.Flushes.FlushOne(random);
             }
 
@@ -66,7 +66,7 @@ public class RecoveryTests
 
             var kept = Broker.ReadAll(partition);
             Assert.Equal(Enumerable.Range(0, kept.Count).Select(i => (long)i), kept);
-            Assert.True(kept.Count >= answers.Count, $"seed {seed}: {answers.Count} acknowledged, {kept.Count} kept");
+            Assert.True(kept.Count >= responses.Count, $"seed {seed}: {responses.Count} acknowledged, {kept.Count} kept");
         }
     }
 
@@ -75,29 +75,29 @@ public class RecoveryTests
     {
         var disk = new MemoryDisk();
         var first = new Broker(disk);
-        first.Open().Produce(first.Batch(), AckLevel.Quorum, new Answers(), 0);
+        first.Open().Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
         first.Stop();
         disk.DeleteDirectory(disk.ListDirectories("").Single(d => d.StartsWith("orders-0.", StringComparison.Ordinal)));
 
         using var second = new Broker(disk);
         var partition = second.Open();
-        var answers = new Answers();
-        partition.Produce(second.Batch(), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(second.Batch(), AckLevel.Quorum, responses, 0);
         second.Flushes.FlushAll();
 
-        Assert.Equal((ReplicaHealth.Damaged, ProduceStatus.StorageError), (partition.Status.Health, answers[0].Status));
+        Assert.Equal((ReplicaHealth.Damaged, ProduceStatus.StorageError), (partition.Status.Health, responses[0].Status));
         Assert.DoesNotContain(disk.ListDirectories(""), d => d.StartsWith("orders-0.", StringComparison.Ordinal));
     }
 
     /// <summary>A power cut takes what was never synced, and a log's first segment is.</summary>
     [Fact]
-    public void A_replica_that_acknowledges_from_memory_and_lost_its_folder_is_damaged_also_after_a_power_cut()
+    public void A_replica_that_acknowledges_from_memory_and_lost_its_folder_is_corrupt_also_after_a_power_cut()
     {
         var disk = new MemoryDisk();
         var settings = new PartitionSettings { SyncsBeforeAck = false };
         var first = new Broker(disk);
-        first.Open(settings).Produce(first.Batch(), AckLevel.Quorum, new Answers(), 0);
+        first.Open(settings).Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
         first.Distrust();
         first.Stop();
@@ -114,7 +114,7 @@ public class RecoveryTests
         var disk = new SimulatedDisk(1);
         var settings = new PartitionSettings { SyncsBeforeAck = false };
         var first = new Broker(disk);
-        first.Open(settings).Produce(first.Batch(), AckLevel.Quorum, new Answers(), 0);
+        first.Open(settings).Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
         first.Distrust();
         disk.Crash(CrashMode.LosingAllUnsynced);
@@ -132,10 +132,10 @@ public class RecoveryTests
         var disk = new SimulatedDisk(1);
         var broker = new Broker(disk);
         var partition = broker.Open(new PartitionSettings { SyncsBeforeAck = false });
-        partition.Produce(broker.Batch(), AckLevel.Quorum, new Answers(), 0);
+        partition.Produce(broker.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         broker.Flushes.FlushAll();
         if (isFull) disk.CapacityBytes = disk.UsedBytes;
-        partition.Produce(broker.Batch(valueBytes: 5000), AckLevel.Quorum, new Answers(), 0);
+        partition.Produce(broker.Batch(valueBytes: 5000), AckLevel.Quorum, new RecordingProduceObserver(), 0);
 
         broker.Host.Stop();
 
@@ -143,12 +143,12 @@ public class RecoveryTests
     }
 
     [Fact]
-    public void What_was_acknowledged_from_memory_is_synced_before_the_topic_counts_as_one_that_syncs()
+    public void Records_acknowledged_from_memory_are_fsynced_before_the_topic_switches_to_fsync_mode()
     {
         var disk = new SimulatedDisk(1);
         var first = new Broker(disk);
         var partition = first.Open(new PartitionSettings { SyncsBeforeAck = false });
-        partition.Produce(first.Batch(), AckLevel.Quorum, new Answers(), 0);
+        partition.Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
         Assert.Equal(1, partition.Status.HighWatermark.Value);
         Assert.True(IsOnRecordAsMemory(disk));
@@ -170,11 +170,11 @@ public class RecoveryTests
         var disk = new SimulatedDisk(1);
         var first = new Broker(disk);
         var partition = first.Open();
-        var answers = new Answers();
-        partition.Produce(first.Batch(), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(first.Batch(), AckLevel.Quorum, responses, 0);
 
         ReplicationHost.Configure(partition, new PartitionSettings { SyncsBeforeAck = false });
-        while (!answers.Has(0)) first.Flushes.FlushOne();
+        while (!responses.Has(0)) first.Flushes.FlushOne();
         Assert.False(IsOnRecordAsMemory(disk));
         disk.Crash(CrashMode.LosingAllUnsynced);
 
@@ -214,7 +214,7 @@ public class RecoveryTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open(TinySegments);
-        for (var i = 0; i < 60; i++) partition.Produce(first.Batch(), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 60; i++) partition.Produce(first.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
         first.Flushes.FlushAll();
         var segmentsBefore = partition.SegmentCount;
 
@@ -250,7 +250,7 @@ public class RecoveryTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(TinySegments with { RetentionBytes = 6000, RetentionMs = -1 });
-        for (var i = 0; i < 100; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 100; i++) partition.Produce(broker.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         _ = broker.Host.EnforceRetentionAsync();
@@ -267,8 +267,8 @@ public class RecoveryTests
         using var broker = new Broker(new MemoryDisk(), new ReplicationOptions { RetentionInterval = TimeSpan.FromDays(10_000) });
         var partition = broker.Open(TinySegments with { RetentionMs = 60_000 });
         var now = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new Answers(), i);
-        for (var i = 50; i < 100; i++) partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new RecordingProduceObserver(), i);
+        for (var i = 50; i < 100; i++) partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         _ = broker.Host.EnforceRetentionAsync();
@@ -289,7 +289,7 @@ public class RecoveryTests
         using var broker = new Broker(new MemoryDisk(), Broker.ForWeeks);
         var partition = broker.Open(new PartitionSettings { RetentionMs = 60_000 });
         var now = broker.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 50; i++) partition.Produce(broker.Batch(timestampMs: now - 120_000), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
         var full = partition.SizeInBytes;
 
@@ -302,7 +302,7 @@ public class RecoveryTests
             Assert.Equal(1, partition.SegmentCount);
         }
 
-        partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new Answers(), 50);
+        partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), 50);
         broker.Flushes.FlushAll();
         _ = broker.Host.EnforceRetentionAsync();
         broker.Flushes.FlushAll();
@@ -310,7 +310,7 @@ public class RecoveryTests
 
         // The segment that holds nothing but the trim is older than segments get: what follows begins another, and is let go all the same.
         broker.Time.Advance(TimeSpan.FromDays(30));
-        partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new Answers(), 51);
+        partition.Produce(broker.Batch(timestampMs: now), AckLevel.Quorum, new RecordingProduceObserver(), 51);
         broker.Flushes.FlushAll();
         _ = broker.Host.EnforceRetentionAsync();
         broker.Flushes.FlushAll();
@@ -324,7 +324,7 @@ public class RecoveryTests
         var options = new ReplicationOptions { StateIntervalBytes = 64_000 };
         var first = new Broker(disk, options);
         var partition = first.Open();
-        for (var i = 0; i < 22; i++) partition.Produce(first.Batch(producerId: 7, epoch: 0, sequence: i), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 22; i++) partition.Produce(first.Batch(producerId: 7, epoch: 0, sequence: i), AckLevel.Quorum, new RecordingProduceObserver(), i);
         first.Flushes.FlushAll();
         first.Stop();
 
@@ -334,12 +334,12 @@ public class RecoveryTests
         using var second = new Broker(disk, options);
         var again = second.Open();
         Assert.Equal(ReplicaHealth.Healthy, again.Status.Health);
-        var answers = new Answers();
-        again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 21), AckLevel.Quorum, answers, 0);
-        again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 22), AckLevel.Quorum, answers, 1);
+        var responses = new RecordingProduceObserver();
+        again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 21), AckLevel.Quorum, responses, 0);
+        again.Produce(second.Batch(producerId: 7, epoch: 0, sequence: 22), AckLevel.Quorum, responses, 1);
         second.Flushes.FlushAll();
 
-        Assert.Equal((true, 21, 22), (answers[0].IsDuplicate, answers[0].BaseOffset.Value, answers[1].BaseOffset.Value));
+        Assert.Equal((true, 21, 22), (responses[0].IsDuplicate, responses[0].BaseOffset.Value, responses[1].BaseOffset.Value));
     }
 
     [Fact]
@@ -348,7 +348,7 @@ public class RecoveryTests
         var disk = new MemoryDisk();
         var first = new Broker(disk);
         var partition = first.Open(TinySegments);
-        for (var i = 0; i < 50; i++) partition.Produce(first.Batch(records: 2, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 50; i++) partition.Produce(first.Batch(records: 2, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new RecordingProduceObserver(), i);
         first.Flushes.FlushAll();
         AssertFinds(partition);
         first.Stop();
@@ -363,12 +363,12 @@ public class RecoveryTests
         var disk = new SimulatedDisk(1);
         using var broker = new Broker(disk);
         var partition = broker.Open();
-        for (var i = 0; i < 600; i++) partition.Produce(broker.Batch(valueBytes: 32 << 10, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 600; i++) partition.Produce(broker.Batch(valueBytes: 32 << 10, timestampMs: 1000 + (10 * i)), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         disk.Inject(new SimulatedFault(DiskOperation.Read, ".log", Skip: 100, Times: int.MaxValue));
         Assert.Equal((599L, 6990L), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
-        partition.Produce(broker.Batch(timestampMs: 9000), AckLevel.Quorum, new Answers(), 600);
+        partition.Produce(broker.Batch(timestampMs: 9000), AckLevel.Quorum, new RecordingProduceObserver(), 600);
         Assert.Equal((599L, 6990L), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
     }
 
@@ -379,7 +379,7 @@ public class RecoveryTests
         var partition = broker.Open();
         Assert.Null(partition.FindMaxTimestamp(partition.Status.HighWatermark));
         long[] times = [long.MaxValue, 50, 70, 70, 60, -1];
-        for (var i = 0; i < times.Length; i++) partition.Produce(broker.Batch(timestampMs: times[i]), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < times.Length; i++) partition.Produce(broker.Batch(timestampMs: times[i]), AckLevel.Quorum, new RecordingProduceObserver(), i);
         broker.Flushes.FlushAll();
 
         Assert.Equal((0L, long.MaxValue), Found(partition.FindMaxTimestamp(partition.Status.HighWatermark)));
@@ -397,7 +397,7 @@ public class RecoveryTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        partition.Produce(broker.Batch(records: 3, timestampMs: 90, stepMs: -10), AckLevel.Quorum, new Answers(), 0);
+        partition.Produce(broker.Batch(records: 3, timestampMs: 90, stepMs: -10), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         broker.Flushes.FlushAll();
 
         _ = partition.TrimAsync(new Offset(1));

@@ -16,20 +16,20 @@ public class RejectedBatchesTests
     public RejectedBatchesTests() => _refused = new RejectedBatches(_time);
 
     [Fact]
-    public void What_was_sent_behind_a_batch_that_the_leader_to_be_refused_waits_for_its_retry()
+    public void Batches_behind_one_that_the_future_leader_rejected_wait_for_its_retry()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(elect: false);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, responses, 0);
         broker.Flushes.FlushAll();
         Assert.True(partition.Status.IsLeader);
-        for (var i = 1; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, answers, i);
-        for (var i = 0; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, answers, 3 + i);
+        for (var i = 1; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, i);
+        for (var i = 0; i <= 2; i++) partition.Produce(broker.Batch(1, 7, 0, sequence: i), AckLevel.Leader, responses, 3 + i);
 
-        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal(ProduceStatus.NotLeader, answers[i].Status));
-        Assert.Equal([0L, 1, 2], Enumerable.Range(3, 3).Select(i => answers[i].BaseOffset.Value));
+        Assert.All(Enumerable.Range(0, 3), i => Assert.Equal(ProduceStatus.NotLeader, responses[i].Status));
+        Assert.Equal([0L, 1, 2], Enumerable.Range(3, 3).Select(i => responses[i].BaseOffset.Value));
     }
 
     [Fact]
@@ -37,15 +37,15 @@ public class RejectedBatchesTests
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open(elect: false);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, answers, 0);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 0), AckLevel.Leader, responses, 0);
         broker.Flushes.FlushAll();
-        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, answers, 1);
-        partition.Produce(broker.Batch(1, 7, 0, sequence: 2), AckLevel.Leader, answers, 2);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, responses, 1);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 2), AckLevel.Leader, responses, 2);
         broker.Flushes.FlushAll();
 
-        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence], Enumerable.Range(0, 3).Select(i => answers[i].Status));
+        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.OutOfOrderSequence], Enumerable.Range(0, 3).Select(i => responses[i].Status));
     }
 
     [Fact]
@@ -79,20 +79,20 @@ public class RejectedBatchesTests
     }
 
     [Fact]
-    public void What_was_sent_behind_a_batch_that_found_no_partition_waits_for_its_retry_though_nothing_is_known_of_the_producer()
+    public void Batches_behind_one_that_found_no_partition_wait_for_its_retry_even_for_an_unknown_producer()
     {
         using var broker = new Broker(new MemoryDisk());
         broker.Host.RecordRejection(Broker.Group, producerId: 7, producerEpoch: 0, baseSequence: 0);
         var partition = broker.Open();
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 1), AckLevel.Leader, answers, 0);
-        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, answers, 1);
-        partition.Produce(broker.Batch(1, 7, 0, sequence: 1), AckLevel.Leader, answers, 2);
+        partition.Produce(broker.Batch(1, producerId: 7, epoch: 0, sequence: 1), AckLevel.Leader, responses, 0);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 0), AckLevel.Leader, responses, 1);
+        partition.Produce(broker.Batch(1, 7, 0, sequence: 1), AckLevel.Leader, responses, 2);
         broker.Flushes.FlushAll();
 
-        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.Ok], Enumerable.Range(0, 3).Select(i => answers[i].Status));
-        Assert.Equal([0L, 1], Enumerable.Range(1, 2).Select(i => answers[i].BaseOffset.Value));
+        Assert.Equal([ProduceStatus.NotLeader, ProduceStatus.Ok, ProduceStatus.Ok], Enumerable.Range(0, 3).Select(i => responses[i].Status));
+        Assert.Equal([0L, 1], Enumerable.Range(1, 2).Select(i => responses[i].BaseOffset.Value));
     }
 
     [Theory]
@@ -101,7 +101,7 @@ public class RejectedBatchesTests
     [InlineData(12, 10, 0)] // another leader took the retry
     [InlineData(12, 30, 0)]
     [InlineData(12, 9, 1)] // the client renewed its epoch
-    public void What_ends_a_refusal_ends_it_for_good(int sequence, int last, short epoch)
+    public void A_batch_that_clears_a_rejection_clears_it_permanently(int sequence, int last, short epoch)
     {
         _refused.Add(7, 0, 10, ProduceStatus.NotLeader);
 

@@ -9,14 +9,14 @@ public class RetentionTests
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     /// <summary>Retention runs when the test says so.</summary>
-    private static readonly ReplicationOptions Patient = new() { RetentionInterval = TimeSpan.FromDays(10_000) };
+    private static readonly ReplicationOptions NoPeriodicRetention = new() { RetentionInterval = TimeSpan.FromDays(10_000) };
 
     private static readonly PartitionSettings AWeek = new() { RetentionMs = (long)TimeSpan.FromDays(7).TotalMilliseconds, SegmentMs = (long)Day.TotalMilliseconds };
 
     [Fact]
     public void Imported_records_go_by_their_own_age()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
         for (var day = 30; day >= 0; day -= 5) Produce(broker, partition, Ago(broker, Day * day));
 
@@ -30,11 +30,11 @@ public class RetentionTests
     public void After_a_restart_a_segment_is_as_old_as_before()
     {
         var disk = new MemoryDisk();
-        var first = new Broker(disk, Patient);
+        var first = new Broker(disk, NoPeriodicRetention);
         Produce(first, first.Open(AWeek), Ago(first, Day * 30));
         first.Stop();
 
-        using var second = new Broker(disk, Patient);
+        using var second = new Broker(disk, NoPeriodicRetention);
         var partition = second.Open(AWeek);
         Produce(second, partition, Ago(second, TimeSpan.Zero));
         Enforce(second);
@@ -45,7 +45,7 @@ public class RetentionTests
     [Fact]
     public void Records_that_are_older_than_the_first_of_their_segment_stay_in_it()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek);
         for (var day = 0; day < 30; day++) Produce(broker, partition, Ago(broker, Day * day));
 
@@ -98,7 +98,7 @@ public class RetentionTests
     [Fact]
     public void Records_of_the_future_stay_and_keep_what_follows_them_unless_there_is_too_much()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { SegmentBytes = 1024 });
         Produce(broker, partition, Ago(broker, -Day * 3650));
         for (var i = 0; i < 100; i++) Produce(broker, partition, Ago(broker, Day * 30));
@@ -113,7 +113,7 @@ public class RetentionTests
     [Fact]
     public void Jitter_begins_segments_earlier_and_not_all_at_once()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { SegmentMs = 1000, SegmentJitterMs = 1000 });
         for (var i = 0; i < 1000; i++) Produce(broker, partition, 1_000_000 + (i * 100));
 
@@ -139,14 +139,14 @@ public class RetentionTests
     public void Where_many_producers_wrote_and_little_is_written_since_few_snapshots_are_taken()
     {
         var disk = new MemoryDisk();
-        var first = new Broker(disk, Patient);
+        var first = new Broker(disk, NoPeriodicRetention);
         var settings = AWeek with { RetentionMs = -1, SegmentBytes = 64 << 10 };
         var partition = first.Open(settings);
-        for (var id = 0; id < 4000; id++) partition.Produce(first.Batch(producerId: id, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, new Answers(), 0);
+        for (var id = 0; id < 4000; id++) partition.Produce(first.Batch(producerId: id, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
         _ = partition.TrimAsync(new Offset(-1));
         first.Flushes.FlushAll();
-        for (var i = 0; i < 20; i++) partition.Produce(first.Batch(valueBytes: 40 << 10), AckLevel.Quorum, new Answers(), 0);
+        for (var i = 0; i < 20; i++) partition.Produce(first.Batch(valueBytes: 40 << 10), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         first.Flushes.FlushAll();
 
         var snapshots = disk.ListFiles(Folder(disk)).Where(static name => name.EndsWith(".snapshot", StringComparison.Ordinal)).ToList();
@@ -161,19 +161,19 @@ public class RetentionTests
         Assert.Equal(4018, partition.Status.LogStartOffset.Value);
         Assert.InRange(partition.SizeInBytes, 80_000, 500_000);
         first.Stop();
-        using var second = new Broker(disk, Patient);
+        using var second = new Broker(disk, NoPeriodicRetention);
         partition = second.Open(settings);
         Assert.Equal([4018, 4019], Broker.ReadAll(partition));
-        var answers = new Answers();
-        partition.Produce(second.Batch(producerId: 3, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(second.Batch(producerId: 3, epoch: 0, sequence: 0, valueBytes: 1), AckLevel.Quorum, responses, 0);
         second.Flushes.FlushAll();
-        Assert.Equal((ProduceStatus.Ok, 3), (answers[0].Status, answers[0].BaseOffset.Value));
+        Assert.Equal((ProduceStatus.Ok, 3), (responses[0].Status, responses[0].BaseOffset.Value));
     }
 
     [Fact]
     public void A_commit_costs_the_same_however_many_segments_there_are_behind_the_log_start()
     {
-        using var broker = new Broker(new MemoryDisk(), Patient);
+        using var broker = new Broker(new MemoryDisk(), NoPeriodicRetention);
         var partition = broker.Open(AWeek with { RetentionMs = -1, SegmentBytes = 1024 });
         for (var i = 0; i < 2000; i++) Produce(broker, partition, 0);
         var inside = partition.Replica.Store.SegmentBoundaries[1].BaseOffset + 1;
@@ -206,10 +206,10 @@ public class RetentionTests
 
     private static void Produce(Broker broker, Partition partition, long timestampMs)
     {
-        var answers = new Answers();
-        partition.Produce(broker.Batch(timestampMs: timestampMs), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        partition.Produce(broker.Batch(timestampMs: timestampMs), AckLevel.Quorum, responses, 0);
         broker.Flushes.FlushAll();
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
     }
 
     private static void Enforce(Broker broker)

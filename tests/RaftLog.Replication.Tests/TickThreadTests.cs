@@ -5,7 +5,7 @@ namespace RaftLog.Replication.Tests;
 
 public sealed class TickThreadTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public void It_ticks_on_one_thread_of_its_own_and_not_faster_than_it_was_asked()
@@ -16,7 +16,7 @@ public sealed class TickThreadTests
         using var thread = TickThread.Start(
             TimeProvider.System, () => ticks.Add((Environment.CurrentManagedThreadId, TimeProvider.System.GetTimestamp())), interval);
 
-        var seen = Enumerable.Range(0, 10).Select(_ => ticks.TryTake(out var tick, (int)Patience.TotalMilliseconds, TestContext.Current.CancellationToken) ? tick : throw new TimeoutException()).ToList();
+        var seen = Enumerable.Range(0, 10).Select(_ => ticks.TryTake(out var tick, (int)WaitTimeout.TotalMilliseconds, TestContext.Current.CancellationToken) ? tick : throw new TimeoutException()).ToList();
 
         Assert.Single(seen.Select(t => t.Thread).Distinct());
         Assert.NotEqual(Environment.CurrentManagedThreadId, seen[0].Thread);
@@ -42,7 +42,7 @@ public sealed class TickThreadTests
             TimeSpan.FromMilliseconds(1));
         isSet.Set();
 
-        Assert.True(ended.Wait(Patience, TestContext.Current.CancellationToken));
+        Assert.True(ended.Wait(WaitTimeout, TestContext.Current.CancellationToken));
         Assert.Equal(1, count);
     }
 }

@@ -6,14 +6,14 @@ namespace RaftLog.Replication.Tests;
 public class WatcherTests
 {
     [Fact]
-    public void A_watcher_is_told_when_the_high_watermark_rises_and_sees_it_then()
+    public void A_watcher_is_notified_when_the_high_watermark_rises_and_sees_the_new_value()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
         var watcher = new Watcher();
         partition.Watch(watcher);
 
-        partition.Produce(broker.Batch(), AckLevel.Leader, new Answers(), 0);
+        partition.Produce(broker.Batch(), AckLevel.Leader, new RecordingProduceObserver(), 0);
         Assert.Empty(watcher.HighWatermarks);
         broker.Flushes.FlushAll();
 
@@ -21,7 +21,7 @@ public class WatcherTests
     }
 
     [Fact]
-    public void Nobody_is_told_after_unwatching()
+    public void A_removed_watcher_is_not_notified()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
@@ -29,25 +29,25 @@ public class WatcherTests
         partition.Watch(watcher);
         partition.Unwatch(watcher);
 
-        partition.Produce(broker.Batch(), AckLevel.Leader, new Answers(), 0);
+        partition.Produce(broker.Batch(), AckLevel.Leader, new RecordingProduceObserver(), 0);
         broker.Flushes.FlushAll();
 
         Assert.Empty(watcher.HighWatermarks);
     }
 
     [Fact]
-    public void What_a_watcher_posts_from_its_call_is_executed_after_it_returns()
+    public void Work_posted_from_a_watcher_callback_runs_after_the_callback_returns()
     {
         using var broker = new Broker(new MemoryDisk());
         var partition = broker.Open();
-        var answers = new Answers();
-        var watcher = new Watcher { OnMoved = p => p.Produce(broker.Batch(), AckLevel.Leader, answers, answers.Count) };
+        var responses = new RecordingProduceObserver();
+        var watcher = new Watcher { OnMoved = p => p.Produce(broker.Batch(), AckLevel.Leader, responses, responses.Count) };
         partition.Watch(watcher);
 
-        partition.Produce(broker.Batch(), AckLevel.Leader, new Answers(), 0);
+        partition.Produce(broker.Batch(), AckLevel.Leader, new RecordingProduceObserver(), 0);
         broker.Flushes.FlushOne();
 
-        Assert.Equal((1, 2L), (answers.Count, partition.Status.LogEndOffset.Value));
+        Assert.Equal((1, 2L), (responses.Count, partition.Status.LogEndOffset.Value));
     }
 
     private sealed class Watcher : IPartitionWatcher

@@ -88,11 +88,11 @@ internal static class Batches
                 },
             ],
         };
-        var response = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
+        var response = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
         Assert.Equal(ErrorCode.None, Assert.Single(response.Topics).ErrorCode);
     }
 
     internal static async Task<ProduceResponse.PartitionProduceResponse> ProduceAsync(
         this RawClient client, string topic, byte[] batch, short acks = -1, int partition = 0) =>
-        (await client.AskAsync<ProduceRequest, ProduceResponse>(Produce(topic, partition, batch, acks), 9)).Only();
+        (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Produce(topic, partition, batch, acks), 9)).Only();
 }

@@ -78,7 +78,7 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>Sends a request and waits for its answer; nothing else may be outstanding.</summary>
-    public async Task<TResponse> AskAsync<TRequest, TResponse>(TRequest request, short version)
+    public async Task<TResponse> RoundTripAsync<TRequest, TResponse>(TRequest request, short version)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse>
     {
@@ -87,7 +87,7 @@ internal sealed class RawClient : IDisposable
     }
 
     /// <summary>As the other one, for whom any API will do.</summary>
-    public async Task<IWireMessage> AskAsync(ApiKey api, IWireMessage request, short version)
+    public async Task<IWireMessage> RoundTripAsync(ApiKey api, IWireMessage request, short version)
     {
         var output = new ArrayBufferWriter<byte>();
         FrameEncoder.WriteRequest(output, api, version, ++_correlationId, ClientId, request);
@@ -101,10 +101,10 @@ internal sealed class RawClient : IDisposable
     /// <summary>Logs in with the password itself.</summary>
     public async Task LogInAsync(string user, string password)
     {
-        await AskAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
+        await RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
         var token = Encoding.UTF8.GetBytes($"\0{user}\0{password}");
-        var answer = await AskAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = token }, 2);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        var response = await RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new SaslAuthenticateRequest { AuthBytes = token }, 2);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
     }
 
     /// <summary>Sends a request without waiting.</summary>

@@ -226,8 +226,8 @@ internal sealed class TestBroker : IAsyncDisposable, IPartitionLookup, ILogDirec
     {
         if (_server is not null)
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-            await _server.StopAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+            await _server.StopAsync(timeout.Token);
             await _server.DisposeAsync();
         }
 

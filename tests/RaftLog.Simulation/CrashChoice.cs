@@ -74,10 +74,10 @@ internal sealed class ExhaustiveChoice : CrashChoice
         _next = 0;
         while (_digits.Count > 0)
         {
-            var (answer, answers) = _digits[^1];
-            if (answer + 1 < answers)
+            var (response, responses) = _digits[^1];
+            if (response + 1 < responses)
             {
-                _digits[^1] = (answer + 1, answers);
+                _digits[^1] = (response + 1, responses);
                 return true;
             }
 
@@ -96,9 +96,9 @@ internal sealed class ExhaustiveChoice : CrashChoice
 
     public override int SectorBytesKept(int bytes) => Choose(bytes < 2 ? 2 : 3) switch { 0 => 0, 1 => bytes, _ => bytes / 2 };
 
-    private int Choose(int answers)
+    private int Choose(int responses)
     {
-        if (_next == _digits.Count) _digits.Add((0, answers));
+        if (_next == _digits.Count) _digits.Add((0, responses));
         return _digits[_next++].Answer;
     }
 }
@@ -133,5 +133,5 @@ internal sealed class CountingChoice : CrashChoice
         return bytes;
     }
 
-    private void Multiply(int answers) => States = Math.Min(States * answers, int.MaxValue);
+    private void Multiply(int responses) => States = Math.Min(States * responses, int.MaxValue);
 }

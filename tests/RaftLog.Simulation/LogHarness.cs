@@ -59,14 +59,14 @@ internal sealed class LogHarness : ILogObserver
     public void Failed(StorageFailedException exception) => Failures.Add(exception);
 
     /// <summary>Completes when the log may be acknowledged up to an index, which a scheduler of its own has brought about.</summary>
-    public async Task ReachedAsync(long index, TimeSpan patience)
+    public async Task ReachedAsync(long index, TimeSpan timeout)
     {
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         OnAckable = (last, _) =>
         {
             if (last.Value >= index) reached.TrySetResult();
         };
-        if (Log.AckableIndex.Value < index) await reached.Task.WaitAsync(patience);
+        if (Log.AckableIndex.Value < index) await reached.Task.WaitAsync(timeout);
         OnAckable = null;
     }
 

@@ -154,13 +154,13 @@ internal sealed class SimulatedFile : SimulatedNode
     }
 
     /// <summary>Damages the medium itself: both views change, and what is pending stays as it is.</summary>
-    public void Corrupt(long position, Func<byte, byte> damage)
+    public void Corrupt(long position, Func<byte, byte> corruption)
     {
         Span<byte> one = stackalloc byte[1];
         foreach (var image in (SparseImage[])[Current, Durable])
         {
             if (image.Read(one, position) == 0) continue;
-            one[0] = damage(one[0]);
+            one[0] = corruption(one[0]);
             image.Put(one, position);
         }
     }

@@ -103,7 +103,7 @@ internal sealed class Clients(
         _acknowledgedEnd[group] = Offset.Min(_acknowledgedEnd[group], end);
         _hasLost[group] = true;
         _reads.RemoveAll(read => read.Group == group);
-        _acknowledged.RemoveAll(answer => answer.Group == groups[group]);
+        _acknowledged.RemoveAll(response => response.Group == groups[group]);
         foreach (var producer in _producers)
         {
             if (producer.Group == group) producer.BeginAnew(_nextProducerId++);
@@ -237,14 +237,14 @@ internal sealed class Clients(
     {
         for (var i = _reads.Count - 1; i >= 0; i--)
         {
-            var (group, ofFollower, atLeast, answer) = _reads[i];
-            if (!answer.IsCompleted) continue;
+            var (group, ofFollower, atLeast, response) = _reads[i];
+            if (!response.IsCompleted) continue;
             _reads[i] = _reads[^1];
             _reads.RemoveAt(_reads.Count - 1);
-            world.Statistics.Sometimes(answer.Result is null ? "read failed" : ofFollower ? "read confirmed by a follower" : "read confirmed");
+            world.Statistics.Sometimes(response.Result is null ? "read failed" : ofFollower ? "read confirmed by a follower" : "read confirmed");
 
             // A learner may hold what the voters have lost, and stops as soon as it hears of another history. Until then it answers from its own.
-            if (answer.Result is { } confirmed && confirmed < atLeast && !(ofFollower && _hasLost[group]))
+            if (response.Result is { } confirmed && confirmed < atLeast && !(ofFollower && _hasLost[group]))
                 throw new ViolationException("ConfirmedReadsAreFresh", $"{groups[group]} answers {confirmed}, {atLeast} was acknowledged before");
         }
 
@@ -278,7 +278,7 @@ internal sealed class Clients(
         if (status.Health > ReplicaHealth.DiskFull || room <= 0) return;
         var from = status.LogStartOffset + world.Random.NextInt64(room);
         var read = partition.ReadFromDisk(from, 4000, atLeastOne: true, onlyStable: false);
-        if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsDamageExpected[group]) world.Statistics.Sometimes("damage found by a reader");
+        if (read.Status is ReadStatus.StorageError or ReadStatus.Corrupt && node.IsCorruptionExpected[group]) world.Statistics.Sometimes("damage found by a reader");
         using var batches = read.Batches;
         if (read.Status is ReadStatus.Ok or ReadStatus.NotInMemory && !(batches?.EndOffset > from))
             throw new ViolationException("ConsumersNeverStall", $"node {node.Id} {groups[group]} has nothing for a consumer at {from}, below {status.HighWatermark}");

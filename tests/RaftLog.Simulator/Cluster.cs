@@ -246,7 +246,7 @@ public sealed partial class Cluster
             return;
         }
 
-        node.IsDamageExpected[group] = node.IsRefillExpected[group] = false;
+        node.IsCorruptionExpected[group] = node.IsRefillExpected[group] = false;
         _lost.Refilled(node, group);
     }, counts: false);
 
@@ -272,7 +272,7 @@ public sealed partial class Cluster
 
     private void GiveUp(Node node, int group)
     {
-        node.IsDamageExpected[group] = true;
+        node.IsCorruptionExpected[group] = true;
         if (_swarm.IsOutage) node.IsRefillExpected[group] = false;
         _lost.Lose(node, group);
     }
@@ -321,7 +321,7 @@ public sealed partial class Cluster
         if (Converge(settled) is { } problem && (!ElectUncleanly() || (problem = Converge(settled)) is not null)) throw new ViolationException("ClusterRecovers", problem);
 
         // One whose log is damaged hands over as soon as another keeps up.
-        bool MayHandOver(int group) => _clients.Leader(group) is { } leader && (leader.IsDamageExpected[group] || _invariants.MayHaveLostTrim(leader, group));
+        bool MayHandOver(int group) => _clients.Leader(group) is { } leader && (leader.IsCorruptionExpected[group] || _invariants.MayHaveLostTrim(leader, group));
         var leaders = _groups.Select((_, group) => MayHandOver(group) ? "" : _convergence.LeaderOf(group)).ToList();
         RunUntil(5 * ElectionTimeoutMs, () => false);
         for (var group = 0; group < _groups.Count; group++)

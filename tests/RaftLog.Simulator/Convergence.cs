@@ -56,7 +56,7 @@ internal sealed class Convergence(
     {
         for (var group = 0; group < groups.Count; group++)
         {
-            if (!node.IsUp || node.IsDamageExpected[group] || lost.IsLost(group, node.Member)) return false;
+            if (!node.IsUp || node.IsCorruptionExpected[group] || lost.IsLost(group, node.Member)) return false;
             var replica = node.Partitions[group].Replica;
             var configuration = replica.Node.Configuration;
             if (replica.Health != ReplicaHealth.Healthy || replica.Node.IsSuspect || !replica.Node.IsVoter) return false;

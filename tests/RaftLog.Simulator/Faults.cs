@@ -86,7 +86,7 @@ internal sealed class Faults(
     {
         foreach (var node in nodes)
         {
-            if (!node.IsUp || !node.IsDamageExpected.Contains(true) || !lost.MayLose(node)) continue;
+            if (!node.IsUp || !node.IsCorruptionExpected.Contains(true) || !lost.MayLose(node)) continue;
 
             // One whose disk was rolled back has to become sound by itself.
             if (!node.IsRefillExpected.Contains(false)) continue;
@@ -225,13 +225,13 @@ internal sealed class Faults(
     /// <summary>A folder goes while the node is down. Only one that the journal durably lists: before that, it was never promised anything.</summary>
     private bool LoseLog(Node node, int group)
     {
-        var isRefilled = swarm.LosesLogsOfPairs && !node.IsDamageExpected[group];
+        var isRefilled = swarm.LosesLogsOfPairs && !node.IsCorruptionExpected[group];
         if (!node.IsUp || node.Disk.IsDown || !lost.MayLose(node, group, isRefilled) || !node.HasDirectory(group) || !node.IsLogOnRecord(group)) return false;
         var directory = node.DirectoryOf(group);
         goDown(node, false);
         lost.Lose(node, group);
-        node.IsRefillExpected[group] = !node.IsDamageExpected[group];
-        node.IsDamageExpected[group] = true;
+        node.IsRefillExpected[group] = !node.IsCorruptionExpected[group];
+        node.IsCorruptionExpected[group] = true;
         node.DeleteFolder(directory);
         return true;
     }
@@ -262,7 +262,7 @@ internal sealed class Faults(
             if (isSpare) lost.Lose(node, group);
             else lost.Decay(node, group);
             if (!isSpare) world.Statistics.Sometimes("decay without a spare copy");
-            node.IsDamageExpected[group] = true;
+            node.IsCorruptionExpected[group] = true;
             node.IsRefillExpected[group] = false;
             var position = entry.Position + world.Random.Next((int)entry.Length);
             if (isUnreadable) node.Disk.LoseSector(path, position / 512);

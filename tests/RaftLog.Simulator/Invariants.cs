@@ -67,7 +67,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         // A duplicate of what was trimmed since is nobody's to hold: who lags behind the trim starts again from a snapshot.
         var copies = nodes.Where(static node => !node.IsWitness).ToList();
         if (copies.Exists(node => node.IsUp && node.Partitions[group].Status.LogStartOffset > offset)) return;
-        var holding = copies.Count(node => node.HasHeld(group, index, isLost: node.IsDamageExpected[group] || node.WasWiped));
+        var holding = copies.Count(node => node.HasHeld(group, index, isLost: node.IsCorruptionExpected[group] || node.WasWiped));
         var asked = Math.Min(swarm.MinInSync, copies.Where(node => node.IsUp).Min(node => node.Partitions[group].Replica.Node.CommittedConfiguration.SmallestVoterSet));
         if (holding < asked)
             throw new ViolationException("AcknowledgedOnEnough", $"{index} of group {group} is acknowledged with {holding} of {asked} replicas");
@@ -103,7 +103,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
     {
         var group = partition.Replica;
         Compaction?.FollowOrigin(node, at, swarm.MemoryGroups[at]);
-        if (group.Corruption.Detected is { Kind: CorruptionKind.MissingStart } && !node.IsDamageExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
+        if (group.Corruption.Detected is { Kind: CorruptionKind.MissingStart } && !node.IsCorruptionExpected[at] && MayHaveLostTrim(node, at)) node.ExpectRefill(at);
         if (group.Health != ReplicaHealth.Healthy && !node.IsDying && !MayBe(node, at, group.Health)) throw new ViolationException("NoReplicaFails", $"node {node.Id} {group.Id} is {group.Health}: {node.Errors.Last}");
         if (group.Health > ReplicaHealth.Failed) return;
         if (group.Health == ReplicaHealth.Healthy && _full.Remove((node.Id, at))) world.Statistics.Sometimes("room again");
@@ -154,11 +154,11 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
             case ReplicaHealth.DiskFull:
                 world.Statistics.Sometimes("disk full");
                 return world.Now < node.FullDiskUntil;
-            case ReplicaHealth.Failed when node.MayHaveFailed || node.IsDamageExpected[group]:
+            case ReplicaHealth.Failed when node.MayHaveFailed || node.IsCorruptionExpected[group]:
                 world.Statistics.Sometimes("replica failed by a sync");
                 ReplicaFailed?.Invoke(node);
                 return true;
-            case ReplicaHealth.Damaged when node.IsDamageExpected[group]:
+            case ReplicaHealth.Damaged when node.IsCorruptionExpected[group]:
                 world.Statistics.Sometimes("replica damaged");
                 return true;
             default: return false;
@@ -227,13 +227,13 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         var beforeNoOp = LogIndex.Max(leader.Store.LastIndex - 1, leader.Store.FirstIndex - 1);
         var electedWith = (leader.Store.TermAt(beforeNoOp).Value, beforeNoOp.Value);
         var (held, committed) = (Committed[leader.Id].HeldBy(leader), Committed[leader.Id].LastIndex);
-        return nodes.Any(node => node.IsDamageExpected[at]) && (held == committed || _committedWithoutCopy.Contains((at, held + 1)))
+        return nodes.Any(node => node.IsCorruptionExpected[at]) && (held == committed || _committedWithoutCopy.Contains((at, held + 1)))
             && nodes.Any(node => node is { IsUp: true, IsWitness: true } && GroupsWithTheirDataElect.EndOf(node.Replicas[at]).CompareTo(electedWith) > 0);
     }
 
     private void NoteCommitsWithoutCopy(int at, LogIndex after, LogIndex last)
     {
-        bool HasCopy(LogIndex index) => nodes.Any(node => !node.IsWitness && !node.IsDamageExpected[at] && node.HasHeld(at, index, isLost: false));
+        bool HasCopy(LogIndex index) => nodes.Any(node => !node.IsWitness && !node.IsCorruptionExpected[at] && node.HasHeld(at, index, isLost: false));
         for (var index = last; index > after && !HasCopy(index); index -= 1) _committedWithoutCopy.Add((at, index));
     }
 
@@ -304,7 +304,7 @@ internal sealed class Invariants(World world, Swarm swarm, IReadOnlyList<Node> n
         foreach (var voter in voters)
         {
             var node = nodes[voter.Node.Value - 1];
-            if (node.HasHeld(at, index, isLost: node.Member != voter || node.IsDamageExpected[at])) holding++;
+            if (node.HasHeld(at, index, isLost: node.Member != voter || node.IsCorruptionExpected[at])) holding++;
         }
 
         return holding >= (voters.Count / 2) + 1;

@@ -127,10 +127,10 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
     /// <summary>A question and its answer are two messages like others. A machine whose process is down refuses; one that is cut off says nothing.</summary>
     private Task<ReadOnlyMemory<byte>> Ask(Node sender, NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
-        var (answer, incarnation, from) = (new TaskCompletionSource<ReadOnlyMemory<byte>>(), sender.Incarnation, sender.Identity);
+        var (response, incarnation, from) = (new TaskCompletionSource<ReadOnlyMemory<byte>>(), sender.Incarnation, sender.Identity);
         cancellationToken.Register(() =>
         {
-            if (answer.TrySetCanceled(cancellationToken)) world.Statistics.Sometimes("look without an answer");
+            if (response.TrySetCanceled(cancellationToken)) world.Statistics.Sometimes("look without an answer");
         });
         SendBare(sender, to, counts: true, asked =>
         {
@@ -139,11 +139,11 @@ internal sealed class Network(World world, Swarm swarm, Invariants invariants)
             SendBare(asked, from.Node, counts: true, asker =>
             {
                 if (asker.Incarnation != incarnation) return;
-                if (said is { } bytes) answer.TrySetResult(bytes);
-                else answer.TrySetException(new PeerCallException("connection refused"));
+                if (said is { } bytes) response.TrySetResult(bytes);
+                else response.TrySetException(new PeerCallException("connection refused"));
             });
         });
-        return answer.Task;
+        return response.Task;
     }
 
     private long Delay()

@@ -47,7 +47,7 @@ internal sealed class Node
         _last = new LogIndex[swarm.Groups];
         _mostDurable = new LogIndex[swarm.Groups];
         _suspectAtStop = new bool?[swarm.Groups];
-        IsDamageExpected = new bool[swarm.Groups];
+        IsCorruptionExpected = new bool[swarm.Groups];
         IsRefillExpected = new bool[swarm.Groups];
         (Disk, _uuid) = NewCopy();
     }
@@ -79,7 +79,7 @@ internal sealed class Node
     internal TimeSpan WallOffset { get; set; }
 
     /// <summary>When the last loss of bytes that had been flushed was inflicted on a group's log here.</summary>
-    internal bool[] IsDamageExpected { get; }
+    internal bool[] IsCorruptionExpected { get; }
 
     /// <summary>That damage is a log that went as a whole, which the next start notices: once it is refilled, the replica is sound again.</summary>
     internal bool[] IsRefillExpected { get; }
@@ -133,7 +133,7 @@ internal sealed class Node
     internal int OverdueTicks => _clock?.OverdueIn(LeaseTicks) ?? 0;
 
     /// <summary>True when the group's log here is damaged, and counts again only with another disk.</summary>
-    internal bool IsBeyondRepair(int group) => IsDamageExpected[group] && !IsRefillExpected[group];
+    internal bool IsBeyondRepair(int group) => IsCorruptionExpected[group] && !IsRefillExpected[group];
 
     /// <summary>What the group's log here holds durably, as it says itself; as of the crash while the node is down.</summary>
     internal LogIndex DurableIndex(int group) => IsUp ? Replicas[group].Store.AckableIndex : _durable[group].Index;
@@ -296,7 +296,7 @@ internal sealed class Node
     {
         (Disk, _uuid) = NewCopy();
         (_backup, RolledBackAt) = (null, null);
-        Array.Clear(IsDamageExpected);
+        Array.Clear(IsCorruptionExpected);
         Array.Clear(IsRefillExpected);
         Array.Clear(_durable);
         Array.Clear(_suspectAtStop);
@@ -305,7 +305,7 @@ internal sealed class Node
     /// <summary>Copies what is durable.</summary>
     internal void BackUp()
     {
-        if (!IsUp || IsWitness || IsDying || IsDamageExpected.Contains(true)) return;
+        if (!IsUp || IsWitness || IsDying || IsCorruptionExpected.Contains(true)) return;
         _backup = Disk.Copy();
         _backup.HealFaults();
         _backup.CapacityBytes = null;
@@ -353,7 +353,7 @@ internal sealed class Node
     }
 
     /// <summary>The replica's acknowledgements count no more: a leader has to refill it.</summary>
-    internal void ExpectRefill(int group) => (IsDamageExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (true, true, default, null);
+    internal void ExpectRefill(int group) => (IsCorruptionExpected[group], IsRefillExpected[group], _durable[group], _suspectAtStop[group]) = (true, true, default, null);
 
     /// <summary>What its disk says of how the cluster was, or is being, formed, also while the node is down.</summary>
     internal Formation? KeptFormation()
@@ -439,7 +439,7 @@ internal sealed class Node
             Payloads = new PayloadPool(poisonOnReturn: true),
             TailBudget = new TailCacheBudget(_swarm.TailBytes),
             Transport = _network.Of(this),
-            Random = new Chance(_world.Random.Fork()),
+            Random = new RandomAdapter(_world.Random.Fork()),
             Time = _clock!,
             Loggers = Errors,
             Options = BrokerSettings.Replication(_swarm),
@@ -566,7 +566,7 @@ internal sealed class Node
         var (index, term) = _durable[group];
         var log = Replicas[group].Store;
         if (log.LastIndex < _last[group]) _world.Statistics.Sometimes("crash lost what was not flushed");
-        if (log.Corruption is not null || IsDamageExpected[group]) return;
+        if (log.Corruption is not null || IsCorruptionExpected[group]) return;
         if (_suspectAtStop[group] == false && Replicas[group].Node.IsSuspect)
             throw new ViolationException("CleanStopsLeaveNoDoubt", $"node {Id} group {group} is suspect after a stop in order");
         if (index == LogIndex.Zero) return;
@@ -574,7 +574,7 @@ internal sealed class Node
         throw new ViolationException("DurableSurvivesCrashes", $"node {Id} group {group} had {index} of term {term} durable and recovers {log.FirstIndex} to {log.LastIndex}; {Errors.Last}");
     }
 
-    private sealed class Chance(DeterministicRandom random) : IRandom
+    private sealed class RandomAdapter(DeterministicRandom random) : IRandom
     {
         public int Next(int exclusiveMax) => random.Next(exclusiveMax);
     }

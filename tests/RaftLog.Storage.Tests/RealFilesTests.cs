@@ -41,7 +41,7 @@ public sealed class RealFilesTests
     }
 
     [Fact]
-    public void Segments_go_and_come_back_while_somebody_reads_their_files()
+    public void Segments_are_deleted_and_recreated_while_their_files_are_being_read()
     {
         using var folder = new TemporaryFolder();
         var disk = new PosixDisk(folder.Path);

@@ -7,17 +7,17 @@ using RaftLog.Protocol;
 using RaftLog.Server;
 using RaftLog.Server.Cluster;
 using RaftLog.Server.Cluster.Controller;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Cluster.Node;
 using RaftLog.Server.Configuration;
 using RaftLog.Storage.Disks;
-using RaftLog.Testing;
 
 namespace RaftLog.TestKit.Brokers;
 
 /// <summary>Several real brokers in one process, on disks in memory, over a network that can be cut.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<int, MemoryDisk> _disks = [];
     private readonly ConcurrentDictionary<int, BrokerServer> _brokers = [];
@@ -64,7 +64,7 @@ internal sealed class TestCluster : IAsyncDisposable
         return cluster;
     }
 
-    internal Task StartAllAsync(params int[] ids) => Task.WhenAll(ids.Select(id => StartAsync(id))).WaitAsync(Patience);
+    internal Task StartAllAsync(params int[] ids) => Task.WhenAll(ids.Select(id => StartAsync(id))).WaitAsync(WaitTimeout);
 
     internal Task<BrokerServer> StartAsync(int id, Action<BrokerOptions>? alter = null) => StartAsync(id, alter, giveUp: null);
 
@@ -150,7 +150,7 @@ internal sealed class TestCluster : IAsyncDisposable
             {
                 return await this[await ControllerAsync()].Member.Metadata.DecideAsync(decide, TestContext.Current.CancellationToken);
             }
-            catch (MetadataUnavailableException) when (clock.Elapsed < Patience)
+            catch (MetadataUnavailableException) when (clock.Elapsed < WaitTimeout)
             {
                 // Its successor is asked.
             }
@@ -176,7 +176,7 @@ internal sealed class TestCluster : IAsyncDisposable
         EventuallyAsync(() => Task.FromResult(holds()), claim);
 
     internal static Task EventuallyAsync(Func<Task<bool>> holds, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(holds))] string? claim = null) =>
-        Waiting.UntilAsync(holds, Patience, claim);
+        Waiting.UntilAsync(holds, WaitTimeout, claim);
 
     public async ValueTask DisposeAsync()
     {
@@ -216,7 +216,7 @@ internal sealed class RecordedLog : ILoggerFactory
 
     internal IEnumerable<string> Lines => _lines.Select(l => l.Text);
 
-    internal bool Says(string text) => Lines.Any(l => l.Contains(text, StringComparison.Ordinal));
+    internal bool HasMessage(string text) => Lines.Any(l => l.Contains(text, StringComparison.Ordinal));
 
     public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
 

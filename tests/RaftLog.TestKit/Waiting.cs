@@ -6,13 +6,13 @@ namespace RaftLog.TestKit;
 /// <summary>Waits for what tells nobody that it is done.</summary>
 internal static class Waiting
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     internal static Task UntilAsync(Func<bool> holds, [CallerArgumentExpression(nameof(holds))] string? claim = null) =>
         UntilAsync(() => Task.FromResult(holds()), claim);
 
     internal static Task UntilAsync(Func<Task<bool>> holds, [CallerArgumentExpression(nameof(holds))] string? claim = null) =>
-        UntilAsync(holds, Patience, claim);
+        UntilAsync(holds, WaitTimeout, claim);
 
     internal static async Task UntilAsync(Func<Task<bool>> holds, TimeSpan timeout, [CallerArgumentExpression(nameof(holds))] string? claim = null)
     {

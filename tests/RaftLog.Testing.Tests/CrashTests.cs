@@ -37,7 +37,7 @@ public sealed class CrashTests
     }
 
     [Fact]
-    public async Task What_was_not_synced_is_lost()
+    public async Task Unsynced_data_is_lost()
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
         await broker.CreateTopicAsync("fast", configs: new Dictionary<string, string> { ["raftlog.durability"] = "quorum-memory" }, cancellationToken: Cancel);

@@ -99,9 +99,9 @@ public sealed class CutOffTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Ct);
 
-        var refusal = Assert.Throws<ArgumentException>(() => broker.Faults.SilenceClient("cut", "Hartbeat"));
+        var rejection = Assert.Throws<ArgumentException>(() => broker.Faults.SilenceClient("cut", "Hartbeat"));
 
-        Assert.Contains("Did you mean 'Heartbeat'?", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Did you mean 'Heartbeat'?", rejection.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Waits until the broker has dispatched the earlier requests of a connection, by sending one behind them that uses up a fault.</summary>

@@ -53,9 +53,9 @@ public sealed class EmbeddedBrokerTests
     {
         await using var broker = await EmbeddedBroker.StartAsync(cancellationToken: Cancel);
 
-        var refused = await Assert.ThrowsAsync<ArgumentException>(
+        var rejected = await Assert.ThrowsAsync<ArgumentException>(
             () => broker.CreateTopicAsync("a", configs: new Dictionary<string, string> { ["retention.msx"] = "1" }, cancellationToken: Cancel));
-        Assert.Contains("retention.ms", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("retention.ms", rejected.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<ArgumentException>(() => EmbeddedBroker.StartAsync(new() { Topics = { ["no spaces"] = 1 } }, Cancel));
         await Assert.ThrowsAsync<BrokerStartException>(() => EmbeddedBroker.StartAsync(new() { TopicDefaults = { ["retention.msx"] = "1" } }, Cancel));
     }

@@ -72,7 +72,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task A_produce_whose_answer_is_lost_is_not_written_twice()
+    public async Task A_produce_whose_response_is_lost_is_not_written_twice()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         broker.Faults.LoseNextAnswer("Produce", times: 2);
@@ -103,7 +103,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_late_is_given_up()
+    public async Task A_response_that_is_late_is_given_up()
     {
         await using var broker = await EmbeddedBroker.StartAsync(new() { Topics = { ["orders"] = 1 } }, Cancel);
         await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = broker.BootstrapServers, RequestTimeout = TimeSpan.FromMilliseconds(200) });
@@ -137,8 +137,8 @@ public sealed class FaultTests
         broker.Faults.DiskDelay = TimeSpan.FromHours(1);
 
         var sending = broker.SendAsync("orders", "late");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(patience.Token));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(timeout.Token));
         await broker.Faults.HealAsync();
         await sending;
 
@@ -153,8 +153,8 @@ public sealed class FaultTests
         await broker.Faults.FillDiskAsync();
 
         var sending = broker.SendAsync("orders", "after");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(patience.Token));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(300));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending.WaitAsync(timeout.Token));
         Assert.Equal(["before"], await broker.ReadAsync("orders"));
         await broker.Faults.HealAsync();
         await sending;

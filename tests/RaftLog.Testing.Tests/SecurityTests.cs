@@ -72,8 +72,8 @@ public sealed class SecurityTests
 
         static async Task AssertRefusedAsync(EmbeddedBrokerOptions options, string text)
         {
-            var refusal = await Assert.ThrowsAsync<ArgumentException>(() => EmbeddedBroker.StartAsync(options, Ct));
-            Assert.Contains(text, refusal.Message, StringComparison.Ordinal);
+            var rejection = await Assert.ThrowsAsync<ArgumentException>(() => EmbeddedBroker.StartAsync(options, Ct));
+            Assert.Contains(text, rejection.Message, StringComparison.Ordinal);
         }
     }
 

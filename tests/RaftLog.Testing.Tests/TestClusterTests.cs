@@ -26,7 +26,7 @@ public sealed class TestClusterTests
 
     [Fact]
     [Slow(SlowBecause.RealTime)]
-    public async Task What_a_cluster_does_not_have_is_an_error_that_says_so()
+    public async Task An_unknown_topic_partition_or_broker_gives_an_explicit_error()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 1, new() { Topics = { ["orders"] = 1 } }, Cancel);
 

@@ -72,7 +72,7 @@ public partial class TextTests
             .Where(p => p.StartsWith("tests/", StringComparison.Ordinal) && !p.EndsWith("TextTests.cs", StringComparison.Ordinal))
 
             // The process suites pace loads, and look at programs that cannot tell them anything: in one place.
-            .Where(p => p != "tests/RaftLog.Chaos/Passing.cs")
+            .Where(p => p != "tests/RaftLog.Chaos/Polling.cs")
             .Where(p => Sleeping().IsMatch(Repository.Read(p)));
 
         Assert.Empty(wrong);

@@ -84,9 +84,9 @@ internal static class CommitProgram
         var clock = Stopwatch.StartNew();
         while (true)
         {
-            var answer = connection.Call<FindCoordinatorResponse>(
+            var response = connection.Call<FindCoordinatorResponse>(
                 ApiKey.FindCoordinator, FindVersion, new FindCoordinatorRequest { CoordinatorKeys = names });
-            if (answer.Coordinators.TrueForAll(static row => row.ErrorCode == ErrorCode.None)) return answer.Coordinators;
+            if (response.Coordinators.TrueForAll(static row => row.ErrorCode == ErrorCode.None)) return response.Coordinators;
             if (clock.Elapsed > FindMax) throw new TimeoutException("The groups have no coordinators.");
             await Task.Delay(BetweenLooks);
         }
@@ -109,10 +109,10 @@ internal static class CommitProgram
             {
                 var request = Commit(groups[_next], ++_positions[_next]);
                 var sentAt = Stopwatch.GetTimestamp();
-                var answer = connection.Call<OffsetCommitResponse>(ApiKey.OffsetCommit, CommitVersion, request);
+                var response = connection.Call<OffsetCommitResponse>(ApiKey.OffsetCommit, CommitVersion, request);
                 Latencies.RecordSince(sentAt);
-                if (answer.Topics[0].Partitions.Find(static row => row.ErrorCode != ErrorCode.None) is { } refused)
-                    throw new IOException($"A commit of {groups[_next]} was refused: {refused.ErrorCode}.");
+                if (response.Topics[0].Partitions.Find(static row => row.ErrorCode != ErrorCode.None) is { } rejected)
+                    throw new IOException($"A commit of {groups[_next]} was refused: {rejected.ErrorCode}.");
             }
         }
 
@@ -120,9 +120,9 @@ internal static class CommitProgram
         {
             for (var i = 0; i < groups.Count; i++)
             {
-                var answer = connection.Call<OffsetFetchResponse>(
+                var response = connection.Call<OffsetFetchResponse>(
                     ApiKey.OffsetFetch, FetchVersion, new OffsetFetchRequest { Groups = [new OffsetFetchRequest.Group { GroupId = groups[i], Topics = null }] });
-                var told = answer.Groups[0].Topics.SelectMany(static row => row.Partitions).Select(static row => row.CommittedOffset).ToList();
+                var told = response.Groups[0].Topics.SelectMany(static row => row.Partitions).Select(static row => row.CommittedOffset).ToList();
                 if (_positions[i] > 0 && (told.Count != Partitions || told.Exists(position => position != _positions[i])))
                     throw new IOException($"{groups[i]} committed {_positions[i]} and has {string.Join(',', told)}.");
             }

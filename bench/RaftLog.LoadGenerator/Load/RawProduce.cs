@@ -107,12 +107,12 @@ internal sealed class RawProduce : ILoad
         }
     }
 
-    private bool Take(Sent sent, (ErrorCode Error, long BaseOffset) answer, Latencies latencies)
+    private bool Take(Sent sent, (ErrorCode Error, long BaseOffset) response, Latencies latencies)
     {
-        if (answer.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.LeaderNotAvailable) return false;
-        if (answer.Error != ErrorCode.None) throw new IOException($"Producing to partition {sent.Partition}: {answer.Error}.");
+        if (response.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.NotEnoughReplicas or ErrorCode.LeaderNotAvailable) return false;
+        if (response.Error != ErrorCode.None) throw new IOException($"Producing to partition {sent.Partition}: {response.Error}.");
         latencies.RecordSince(sent.At);
-        _acknowledged.Add(new Acknowledged(sent.Partition, sent.Variant, answer.BaseOffset));
+        _acknowledged.Add(new Acknowledged(sent.Partition, sent.Variant, response.BaseOffset));
         Count(sent);
         return true;
     }

@@ -104,11 +104,11 @@ internal sealed class PrototypeSession(PrototypeBroker broker, Socket client)
 
     private void TakeAnswers(Socket peer, int place)
     {
-        var answers = new byte[_answers.Length];
+        var responses = new byte[_answers.Length];
         var part = 0;
         try
         {
-            while (peer.Receive(answers) is > 0 and var bytes)
+            while (peer.Receive(responses) is > 0 and var bytes)
             {
                 part += bytes;
                 Has(place, part / PrototypeFrames.SizeBytes);

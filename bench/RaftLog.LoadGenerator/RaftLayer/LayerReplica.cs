@@ -69,7 +69,7 @@ internal sealed class LayerReplica : IAsyncDisposable
             Payloads = Payloads,
             TailBudget = new TailCacheBudget(TailCacheBytesMax),
             Transport = _transport,
-            Random = new Chance(),
+            Random = new RandomAdapter(),
             Time = TimeProvider.System,
             Loggers = NullLoggerFactory.Instance,
         });
@@ -123,7 +123,7 @@ internal sealed class LayerReplica : IAsyncDisposable
         _directory.Dispose();
     }
 
-    private sealed class Chance : IRandom
+    private sealed class RandomAdapter : IRandom
     {
         public int Next(int exclusiveMax) => RandomNumberGenerator.GetInt32(exclusiveMax);
     }

@@ -42,7 +42,7 @@ internal sealed class ResultFolder(string path, IReadOnlyList<AcceptanceCase> ca
         var report = text.ToString();
         File.WriteAllText(Path.Combine(path, "report.md"), report);
         foreach (var workload in _measurements.Where(static m => m.Latency is { Percentiles.Count: > 0 }).GroupBy(static m => m.Family))
-            File.WriteAllText(Path.Combine(path, $"latency-{FileName(workload.Key)}.svg"), LatencyPicture.Draw(workload.Key, [.. workload]));
+            File.WriteAllText(Path.Combine(path, $"latency-{FileName(workload.Key)}.svg"), LatencyChart.Draw(workload.Key, [.. workload]));
         return report;
     }
 

@@ -39,8 +39,8 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
     internal void Initialize()
     {
         var request = new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = TimeoutMs };
-        var answer = AskCoordinator<InitProducerIdResponse>(ApiKey.InitProducerId, 4, request, static a => a.ErrorCode);
-        Become(answer.ProducerId, answer.ProducerEpoch);
+        var response = AskCoordinator<InitProducerIdResponse>(ApiKey.InitProducerId, 4, request, static a => a.ErrorCode);
+        Become(response.ProducerId, response.ProducerEpoch);
     }
 
     /// <summary>One transaction, with a batch for every partition.</summary>
@@ -51,8 +51,8 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
         var pending = Enumerable.Range(0, topic.Partitions).ToHashSet();
         Retry(ApiKey.Produce, () => Produce(batch, pending));
         var request = new EndTxnRequest { TransactionalId = transactionalId, ProducerId = _producerId, ProducerEpoch = _epoch, Committed = true };
-        var answer = AskCoordinator<EndTxnResponse>(ApiKey.EndTxn, (short)(IsSecondProtocol ? 5 : 3), request, static a => a.ErrorCode);
-        if (IsSecondProtocol) Become(answer.ProducerId, answer.ProducerEpoch);
+        var response = AskCoordinator<EndTxnResponse>(ApiKey.EndTxn, (short)(IsSecondProtocol ? 5 : 3), request, static a => a.ErrorCode);
+        if (IsSecondProtocol) Become(response.ProducerId, response.ProducerEpoch);
         else _sequence += recordsOfBatch;
         Commits++;
     }
@@ -117,18 +117,18 @@ internal sealed class TransactionalProducer(string transactionalId, Topic topic,
     private TResponse AskCoordinator<TResponse>(ApiKey api, short version, IWireMessage request, Func<TResponse, ErrorCode> errorOf)
         where TResponse : class, IWireMessage
     {
-        TResponse? answer = null;
+        TResponse? response = null;
         Retry(api, () => (_coordinator ??= FindCoordinator()) is { } coordinator
-            ? errorOf(answer = To(coordinator).Call<TResponse>(api, version, request))
+            ? errorOf(response = To(coordinator).Call<TResponse>(api, version, request))
             : ErrorCode.CoordinatorNotAvailable);
-        return answer!; // one without an error ends the retries
+        return response!; // one without an error ends the retries
     }
 
     private BrokerAddress? FindCoordinator()
     {
         var asked = topic.Leaders[0];
-        var answer = To(asked).Call<FindCoordinatorResponse>(ApiKey.FindCoordinator, 3, new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 });
-        return answer.ErrorCode == ErrorCode.None ? asked with { Host = answer.Host, Port = answer.Port } : null;
+        var response = To(asked).Call<FindCoordinatorResponse>(ApiKey.FindCoordinator, 3, new FindCoordinatorRequest { Key = transactionalId, KeyType = 1 });
+        return response.ErrorCode == ErrorCode.None ? asked with { Host = response.Host, Port = response.Port } : null;
     }
 
     private void Retry(ApiKey api, Func<ErrorCode> attempt)

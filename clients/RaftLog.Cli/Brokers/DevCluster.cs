@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Logging;
 using RaftLog.Server;
+using RaftLog.Server.Cluster.Network;
 using RaftLog.Server.Configuration;
-using RaftLog.Testing;
 
 namespace RaftLog.Cli.Brokers;
 

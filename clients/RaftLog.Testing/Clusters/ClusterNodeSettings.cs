@@ -1,3 +1,5 @@
+using RaftLog.Server.Cluster.Network;
+
 namespace RaftLog.Testing;
 
 /// <summary>The extra settings of a broker that belongs to a <see cref="TestCluster"/>.</summary>

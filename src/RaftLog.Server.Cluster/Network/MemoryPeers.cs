@@ -5,12 +5,11 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.PeerProtocol;
 using RaftLog.Primitives;
 using RaftLog.Raft;
-using RaftLog.Server.Cluster.Network;
 
 #pragma warning disable IDE0005 // The CLI also compiles this file, and has this namespace as a global using.
 #pragma warning restore IDE0005
 
-namespace RaftLog.Testing;
+namespace RaftLog.Server.Cluster.Network;
 
 /// <summary>
 /// An in-process network between brokers. Messages arrive in order and are dropped on cut links. As on the real network, brokers of different

@@ -49,7 +49,7 @@ internal sealed class ClientProcess : IDisposable
         {
             for (var clock = Stopwatch.StartNew(); !isEnough(); number++)
             {
-                Passing.Pace(clock, number, perSecond);
+                Polling.Pace(clock, number, perSecond);
                 _process.StandardInput.WriteLine(number);
                 _process.StandardInput.Flush();
             }

@@ -95,11 +95,11 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
     {
         for (var done = 0; done < kills;)
         {
-            Passing.Rest(TimeSpan.FromSeconds(1));
+            Polling.Rest(TimeSpan.FromSeconds(1));
             var victim = (view.Leaders(clients[done % clients.Count].Topic)?.GetValueOrDefault(0, -1) ?? -1) - 1;
             if (victim < 0) continue;
             cluster.Kill(victim);
-            Passing.Until(() => clients.TrueForAll(c => view.Leaders(c.Topic)?.GetValueOrDefault(0, -1) is { } l && l > 0 && l != victim + 1), RecoveryMax);
+            Polling.Until(() => clients.TrueForAll(c => view.Leaders(c.Topic)?.GetValueOrDefault(0, -1) is { } l && l > 0 && l != victim + 1), RecoveryMax);
             await cluster.StartAsync(victim);
             foreach (var client in clients) view.WaitUntilWhole(client.Topic, 3, RecoveryMax);
             Console.WriteLine($"  kill {++done} of broker {victim + 1}");
@@ -123,7 +123,7 @@ internal sealed class ClientsSuite(IReadOnlyList<string> broker, int kills, Verd
         else Console.WriteLine($"  {client.Name} is not idempotent: {doubled} records are there twice");
         if (client.Consumer is not { } consumer) return;
 
-        Passing.Until(() => consumer.HasExited || consumer.Lines.Count >= there.Count, EndMax);
+        Polling.Until(() => consumer.HasExited || consumer.Lines.Count >= there.Count, EndMax);
         var read = consumer.Lines.Select(l => int.Parse(l, CultureInfo.InvariantCulture)).ToList();
         verdict.Check($"{client.Name}: the consumer reads everything once, in order", there.SequenceEqual(read), $"{read.Count} of {there.Count} records");
     }

@@ -165,7 +165,7 @@ internal sealed class ClusterLoad : IElectionLoad
         for (long sent = 0; !_stopSending.IsCancellationRequested; sent++)
         {
             // The load is what the clock says is due; what a dead cluster made late is not made up for.
-            Passing.Pace(clock, sent, perSecond);
+            Polling.Pace(clock, sent, perSecond);
             sent = Math.Max(sent, (long)(clock.Elapsed.TotalSeconds * perSecond) - perSecond);
             if (!TryLead(lead)) return;
             SendOne(index, (int)((sent + index) % _partitions), lead);

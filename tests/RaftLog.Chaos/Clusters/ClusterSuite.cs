@@ -304,7 +304,7 @@ internal sealed class ClusterSuite(IReadOnlyList<string> broker, FaultCounts fau
         var rate = 0.0;
 
         // Brokers that are still JIT-compiling need more than one window to reach the rate.
-        Passing.Until(() => (rate = AcksPerSecond(window)) >= AcksPerSecondMin, TimeSpan.FromSeconds(10));
+        Polling.Until(() => (rate = AcksPerSecond(window)) >= AcksPerSecondMin, TimeSpan.FromSeconds(10));
         var leaders = View.Leaders(Topic)?.Values.Where(l => l > 0).Distinct().Order().ToList() ?? [];
         var victim = leaders.Count == 0 ? 0 : leaders[_random.Next(leaders.Count)] - 1;
         var inFlight = 0;

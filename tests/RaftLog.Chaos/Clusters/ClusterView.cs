@@ -53,7 +53,7 @@ internal sealed class ClusterView : IDisposable
     /// <summary>True when every partition is led by its first replica: nobody is about to hand over to who has come back.</summary>
     internal bool IsSettled(string topic) => Partitions(topic) is { } partitions && partitions.All(p => p.Leader == p.Replicas[0]);
 
-    internal bool WaitUntilWhole(string topic, int inSync, TimeSpan atMost) => Passing.Until(() => IsWhole(topic, inSync), atMost);
+    internal bool WaitUntilWhole(string topic, int inSync, TimeSpan atMost) => Polling.Until(() => IsWhole(topic, inSync), atMost);
 
     internal string Describe(string topic) => Partitions(topic) is { } partitions
         ? string.Join(

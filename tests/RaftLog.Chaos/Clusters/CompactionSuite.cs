@@ -70,7 +70,7 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
             var victims = stage + 1 == Stages ? cluster.Running : [stage / 2];
             if (stage % 2 == 0)
             {
-                if (await Passing.UntilAsync(async () => await MetricAsync(cluster, victims[0], Pending) > 0, TimeSpan.FromSeconds(2))) interrupted++;
+                if (await Polling.UntilAsync(async () => await MetricAsync(cluster, victims[0], Pending) > 0, TimeSpan.FromSeconds(2))) interrupted++;
                 await NoteMemoryAsync(cluster);
                 cluster.Kill(victims);
                 if (stage + 1 == Stages) await cluster.StartAllAsync();
@@ -102,14 +102,14 @@ internal sealed class CompactionSuite(IReadOnlyList<string> broker, int records,
 
     private async Task JudgeAsync(ChaosCluster cluster)
     {
-        var isCompacted = await Passing.UntilAsync(async () => await IsIdleAsync(cluster) && Read(cluster).All(IsLatest), WaitMax);
+        var isCompacted = await Polling.UntilAsync(async () => await IsIdleAsync(cluster) && Read(cluster).All(IsLatest), WaitMax);
         var latest = Read(cluster).Count(IsLatest);
         var live = _latest.Count(static offset => offset != Absent);
         verdict.Check("the latest record of each key is there", latest == live, $"{latest} of {live}");
         verdict.Check("no older record and no tombstone is left", isCompacted, $"after {_clock.Elapsed.TotalSeconds:F0} s");
 
         var different = 0;
-        Passing.Until(() => (different = cluster.DataDirs.Select(FingerprintOfBatches).Distinct().Count()) == 1, WaitMax);
+        Polling.Until(() => (different = cluster.DataDirs.Select(FingerprintOfBatches).Distinct().Count()) == 1, WaitMax);
         verdict.Check("all replicas hold the same batches, byte for byte", different == 1, $"{different} version(s) on {Brokers} brokers");
 
         await NoteMemoryAsync(cluster);

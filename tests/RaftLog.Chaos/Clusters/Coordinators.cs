@@ -16,12 +16,12 @@ internal static class Coordinators
     {
         var request = new FindCoordinatorRequest { KeyType = keyType, CoordinatorKeys = [key] };
         var found = new FindCoordinatorResponse.Coordinator();
-        return await Passing.UntilAsync(AskAsync, WaitMax) ? found.NodeId - 1 : throw new TimeoutException($"Nobody coordinates {key}: {found.ErrorCode}.");
+        return await Polling.UntilAsync(AskAsync, WaitMax) ? found.NodeId - 1 : throw new TimeoutException($"Nobody coordinates {key}: {found.ErrorCode}.");
 
         async Task<bool> AskAsync()
         {
-            var answer = await KafkaCall.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(cluster.BootstrapOf(cluster.Running[0]), request, 4);
-            found = answer.Coordinators[0];
+            var response = await KafkaCall.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(cluster.BootstrapOf(cluster.Running[0]), request, 4);
+            found = response.Coordinators[0];
             return found.ErrorCode == ErrorCode.None;
         }
     }

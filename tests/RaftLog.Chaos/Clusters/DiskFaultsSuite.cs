@@ -130,7 +130,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
 
         cluster.Kill(Victim);
         File.Delete(Path.Combine(cluster.DataDir(Victim), DiskReserve.Path)); // it is sized for the large disk
-        FolderPicture.Copy(cluster.DataDir(Victim), Path.Combine(disk.FromOutside, "data"));
+        FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(disk.FromOutside, "data"));
         cluster.SetDataDir(Victim, Path.Combine(disk.MountPoint, "data"), Path.Combine(disk.FromOutside, "data"));
         cluster.SetCommand(Victim, disk.Enter([broker]));
         await cluster.StartAsync(Victim);
@@ -149,7 +149,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
         // The data go with the disk: they are brought back to where the comparison finds them.
         cluster.Kill(Victim);
         Directory.Delete(Path.Combine(cluster.Work, $"data-{Victim + 1}"), recursive: true);
-        FolderPicture.Copy(cluster.DataDir(Victim), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
+        FolderHashes.Copy(cluster.DataDir(Victim), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
         cluster.SetDataDir(Victim, Path.Combine(cluster.Work, $"data-{Victim + 1}"), Path.Combine(cluster.Work, $"data-{Victim + 1}"));
         cluster.SetCommand(Victim, null);
         await cluster.StartAsync(Victim);
@@ -160,7 +160,7 @@ internal sealed class DiskFaultsSuite(string broker, int replicas, Verdict verdi
     private async Task RequireLeadershipAsync(ClusterView view, string what)
     {
         var leads = 0;
-        await Passing.UntilAsync(
+        await Polling.UntilAsync(
             async () =>
             {
                 await view.ElectPreferredAsync(Topic);

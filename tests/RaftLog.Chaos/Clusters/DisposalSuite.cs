@@ -78,9 +78,9 @@ internal sealed class DisposalSuite(IReadOnlyList<string> broker, int rounds, in
 
         var ports = cluster.Bootstrap.Split(',').Select(static address => int.Parse(address.Split(':')[1], CultureInfo.InvariantCulture)).ToHashSet();
         var connections = 0;
-        verdict.Check("no connection is left", Passing.Until(() => (connections = Connections(ports)) == 0, RecoveryMax), $"{connections}");
+        verdict.Check("no connection is left", Polling.Until(() => (connections = Connections(ports)) == 0, RecoveryMax), $"{connections}");
         var alive = 0;
-        verdict.Check("no client is left in memory", Passing.Until(() => (alive = CountAlive()) == 0, RecoveryMax), $"{alive}");
+        verdict.Check("no client is left in memory", Polling.Until(() => (alive = CountAlive()) == 0, RecoveryMax), $"{alive}");
     }
 
     /// <summary>One broker after another dies and returns, until all rounds are over.</summary>

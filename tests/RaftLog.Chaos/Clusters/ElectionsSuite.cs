@@ -81,7 +81,7 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
             case 4:
                 // Longer than an election takes; requests that it holds go on when it does.
                 Cluster.ProcessOf(victim).Pause();
-                Passing.Rest(TimeSpan.FromMilliseconds(1500 + _random.Next(2000)));
+                Polling.Rest(TimeSpan.FromMilliseconds(1500 + _random.Next(2000)));
                 Cluster.ProcessOf(victim).Resume();
                 CountChanges($"broker {victim + 1} freezes", needsOne: false);
                 break;
@@ -100,7 +100,7 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
     private void CountChanges(string what, bool needsOne = true)
     {
         var moved = new List<int>();
-        Passing.Until(
+        Polling.Until(
             () =>
             {
                 var now = View.Leaders(Topic) ?? [];
@@ -147,7 +147,7 @@ internal sealed class ElectionsSuite(IReadOnlyList<string> broker, ElectionPlan 
     private void RequireAcknowledged(string after)
     {
         var clock = Stopwatch.StartNew();
-        if (!Passing.Until(() => Load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 50), RecoveryMax))
+        if (!Polling.Until(() => Load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 50), RecoveryMax))
             throw new TimeoutException($"{after}: not all partitions are written again after {clock.Elapsed.TotalSeconds:F0} s ({View.Describe(Topic)})");
     }
 

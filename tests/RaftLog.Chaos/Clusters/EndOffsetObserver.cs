@@ -12,7 +12,7 @@ internal sealed class EndOffsetObserver(string topic, int partitions, History hi
 {
     private const long Latest = -1;
 
-    internal Task RunAsync(string broker, int observer, CancellationToken stop) => Passing.UntilAsync(
+    internal Task RunAsync(string broker, int observer, CancellationToken stop) => Polling.UntilAsync(
         async () =>
         {
             await AskAsync(broker, observer);
@@ -31,7 +31,7 @@ internal sealed class EndOffsetObserver(string topic, int partitions, History hi
 
         try
         {
-            var response = await KafkaCall.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(broker, request, 7);
+            var response = await KafkaCall.RoundTripAsync<ListOffsetsRequest, ListOffsetsResponse>(broker, request, 7);
             foreach (var row in response.Topics[0].Partitions.Where(row => row.ErrorCode == ErrorCode.None))
                 history.Record(HistoryEvent.EndTold(observer, row.PartitionIndex, row.Offset));
         }

@@ -90,7 +90,7 @@ internal sealed class FailoverSuite(IReadOnlyList<string> broker, int kills, int
             quick.Gaps.Restart();
             var problem = await Reassignment.MoveAsync(cluster, Topic, partition[0], [next, .. members.Where(b => b != next)]);
             await view.ElectPreferredAsync(Topic);
-            if (problem.Length > 0 || !Passing.Until(() => view.Leaders(Topic)?.GetValueOrDefault(partition[0]) == next, RecoveryMax)) failed++;
+            if (problem.Length > 0 || !Polling.Until(() => view.Leaders(Topic)?.GetValueOrDefault(partition[0]) == next, RecoveryMax)) failed++;
             fresh.Gaps.Count();
             quick.Gaps.Count();
             Await(() => fresh.Gaps.AllAcknowledged(partition, 40) && quick.Gaps.AllAcknowledged(partition, 40), $"transfer {i + 1}");

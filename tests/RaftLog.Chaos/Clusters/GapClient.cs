@@ -54,7 +54,7 @@ internal sealed class GapClient : IDisposable
         var clock = Stopwatch.StartNew();
         for (long sent = 0; !_stop.IsCancellationRequested; sent++)
         {
-            Passing.Pace(clock, sent, recordsPerSecond);
+            Polling.Pace(clock, sent, recordsPerSecond);
             var partition = (int)(sent % partitions);
             try
             {
@@ -69,7 +69,7 @@ internal sealed class GapClient : IDisposable
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {
                 // The gap lasts; it is measured by what is acknowledged, not by what is sent.
-                Passing.Moment();
+                Polling.Moment();
             }
         }
     }

@@ -25,7 +25,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
         using var view = new ClusterView(cluster.Bootstrap);
         await view.CreateTopicAsync(Topic, Partitions, 3);
         using var load = new ClusterLoad(cluster.Bootstrap, Topic, Partitions, producers: 2, recordsPerSecond: 1500);
-        Judge("the cluster is at work", Passing.Until(() => load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 200), StepMax), view.Describe(Topic));
+        Judge("the cluster is at work", Polling.Until(() => load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 200), StepMax), view.Describe(Topic));
 
         await cluster.StartAsync(Newcomer);
         await MoveAsync(cluster, view);
@@ -41,7 +41,7 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
         var clock = Stopwatch.StartNew();
         var error = await Reassignment.BeginAllAsync(asked, Topic, Partitions, [4, 2, 3]);
         var seen = new List<int>();
-        var isOver = error == ErrorCode.None && await Passing.UntilAsync(
+        var isOver = error == ErrorCode.None && await Polling.UntilAsync(
             async () =>
             {
                 if (await Reassignment.CountMovesAsync(asked) is not { } left) return false;
@@ -55,19 +55,19 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
             string.Create(CultureInfo.InvariantCulture, $"{error}, {clock.Elapsed.TotalSeconds:F1} s, partitions on the move: {string.Join(", ", seen)}"));
         Judge("the progress was to be seen", seen.Count > 1 && seen[0] > 0, $"{seen.Count} stages");
         Judge("all replicas are in sync, the newcomer's among them", view.WaitUntilWhole(Topic, 3, StepMax), view.Describe(Topic));
-        Judge("the departing broker no longer leads any partition", Passing.Until(() => view.Leaders(Topic)?.Values.All(l => l is > 0 and not Leaver + 1) == true, StepMax), view.Describe(Topic));
+        Judge("the departing broker no longer leads any partition", Polling.Until(() => view.Leaders(Topic)?.Values.All(l => l is > 0 and not Leaver + 1) == true, StepMax), view.Describe(Topic));
     }
 
     /// <summary>The cluster's own group is three of four again, without the leaver.</summary>
     private async Task ChangeVotersAsync(ChaosCluster cluster)
     {
         var asked = cluster.BootstrapOf(1);
-        var added = await KafkaCall.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+        var added = await KafkaCall.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
             asked,
             new AddRaftVoterRequest { TimeoutMs = 30_000, VoterId = Newcomer + 1, VoterDirectoryId = DirectoryIdOf(cluster, Newcomer), Listeners = [new() { Name = "external", Host = "127.0.0.1", Port = 1 }] },
             0);
         Judge("the newcomer votes on the cluster's metadata", added.ErrorCode == ErrorCode.None, $"{added.ErrorCode} {added.ErrorMessage}");
-        var removed = await KafkaCall.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+        var removed = await KafkaCall.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
             asked, new RemoveRaftVoterRequest { VoterId = Leaver + 1, VoterDirectoryId = DirectoryIdOf(cluster, Leaver) }, 0);
         Judge("the leaver votes no longer", removed.ErrorCode == ErrorCode.None, $"{removed.ErrorCode} {removed.ErrorMessage}");
     }
@@ -77,19 +77,19 @@ internal sealed class GrowthSuite(IReadOnlyList<string> broker, Verdict verdict)
         load.Gaps.Restart();
         var code = await cluster.StopAsync(Leaver);
         Judge("the leaver stops in the orderly way", code == 0, $"exit code {code}");
-        var answer = new UnregisterBrokerResponse { ErrorCode = ErrorCode.UnknownServerError };
-        await Passing.UntilAsync(
+        var response = new UnregisterBrokerResponse { ErrorCode = ErrorCode.UnknownServerError };
+        await Polling.UntilAsync(
             async () =>
             {
-                answer = await KafkaCall.AskAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
+                response = await KafkaCall.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(
                     cluster.BootstrapOf(1), new UnregisterBrokerRequest { BrokerId = Leaver + 1 }, 0);
-                return answer.ErrorCode == ErrorCode.None;
+                return response.ErrorCode == ErrorCode.None;
             },
             StepMax);
-        Judge("the leaver is forgotten", answer.ErrorCode == ErrorCode.None, $"{answer.ErrorCode} {answer.ErrorMessage}");
+        Judge("the leaver is forgotten", response.ErrorCode == ErrorCode.None, $"{response.ErrorCode} {response.ErrorMessage}");
         Judge(
             "the others go on",
-            Passing.Until(() => load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 200), StepMax),
+            Polling.Until(() => load.Gaps.AllAcknowledged(Enumerable.Range(0, Partitions), 200), StepMax),
             string.Create(CultureInfo.InvariantCulture, $"longest gap {load.Gaps.Longest(Enumerable.Range(0, Partitions)).TotalMilliseconds:F0} ms; {view.Describe(Topic)}"));
     }
 

@@ -14,7 +14,7 @@ internal static class KafkaCall
 
     /// <exception cref="IOException">The broker could not be reached, or closed the connection.</exception>
     /// <exception cref="InvalidDataException">The answer is not one.</exception>
-    internal static async Task<TResponse> AskAsync<TRequest, TResponse>(string broker, TRequest request, short version)
+    internal static async Task<TResponse> RoundTripAsync<TRequest, TResponse>(string broker, TRequest request, short version)
         where TRequest : class, IKafkaMessage<TRequest>
         where TResponse : class, IKafkaMessage<TResponse> =>
         (await AskAllAsync<TRequest, TResponse>(broker, [request], version))[0];
@@ -44,18 +44,18 @@ internal static class KafkaCall
 
         // The broker may stop reading until its answers are read.
         var sending = stream.WriteAsync(output.WrittenMemory, limit.Token).AsTask();
-        var answers = new List<TResponse>(requests.Count);
-        while (answers.Count < requests.Count) answers.Add(await ReadAsync<TRequest, TResponse>(broker, stream, version, limit.Token));
+        var responses = new List<TResponse>(requests.Count);
+        while (responses.Count < requests.Count) responses.Add(await ReadAsync<TRequest, TResponse>(broker, stream, version, limit.Token));
         await sending;
-        return answers;
+        return responses;
     }
 
     /// <summary>True when the broker says that it serves an API.</summary>
     internal static async Task<bool> IsServedAsync(string broker, ApiKey api)
     {
-        var answer = await AskAsync<Protocol.Messages.ApiVersionsRequest, Protocol.Messages.ApiVersionsResponse>(
+        var response = await RoundTripAsync<Protocol.Messages.ApiVersionsRequest, Protocol.Messages.ApiVersionsResponse>(
             broker, new Protocol.Messages.ApiVersionsRequest { ClientSoftwareName = "chaos", ClientSoftwareVersion = "1" }, 3);
-        return answer.ApiKeys.Any(a => a.ApiKey == (short)api);
+        return response.ApiKeys.Any(a => a.ApiKey == (short)api);
     }
 
     private static async Task<TResponse> ReadAsync<TRequest, TResponse>(string broker, NetworkStream stream, short version, CancellationToken cancel)

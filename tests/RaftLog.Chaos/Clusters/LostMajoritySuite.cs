@@ -60,7 +60,7 @@ internal sealed class LostMajoritySuite(IReadOnlyList<string> broker, Verdict ve
     {
         using var shell = new Shell(new Dictionary<string, string> { ["PATH"] = $"{cluster.Work}:{Environment.GetEnvironmentVariable("PATH")}" });
         var output = "";
-        var isElected = await Passing.UntilAsync(
+        var isElected = await Polling.UntilAsync(
             async () =>
             {
                 var command = $"kafka-leader-election.sh --bootstrap-server {cluster.BootstrapOf(0)} --election-type unclean --topic {Topic} --partition 0 || true";

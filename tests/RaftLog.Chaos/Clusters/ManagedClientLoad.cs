@@ -58,7 +58,7 @@ internal sealed class ManagedClientLoad : IElectionLoad
     {
         await _stopSending.CancelAsync();
         await Task.WhenAll(_sending);
-        if (!Passing.Until(() => _tally.Unread == 0, CatchUpMax)) Complain($"the group has not read {_tally.Unread} records that are acknowledged");
+        if (!Polling.Until(() => _tally.Unread == 0, CatchUpMax)) Complain($"the group has not read {_tally.Unread} records that are acknowledged");
         await _stopReading.CancelAsync();
         await Task.WhenAll(_reading);
         Console.WriteLine($"  the group read {_tally.Read} records, {_tally.Again} of them again");

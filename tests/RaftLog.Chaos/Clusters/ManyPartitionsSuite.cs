@@ -44,10 +44,10 @@ internal sealed class ManyPartitionsSuite(IReadOnlyList<string> broker, int part
     private void Idle(ChaosCluster cluster)
     {
         var processes = cluster.Running.Select(i => cluster.ProcessOf(i).Id).ToList();
-        Passing.Rest(Settling);
+        Polling.Rest(Settling);
         var before = processes.Sum(CpuSeconds);
         var clock = Stopwatch.StartNew();
-        Passing.Rest(IdleFor);
+        Polling.Rest(IdleFor);
         var cores = (processes.Sum(CpuSeconds) - before) / clock.Elapsed.TotalSeconds;
         var resident = processes.Max(Resident);
         verdict.Check(

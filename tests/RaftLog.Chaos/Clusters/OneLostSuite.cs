@@ -43,22 +43,22 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
         await FinishAsync(cluster, load);
         if (verdict.HasFailed) cluster.KeepWork();
 
-        async Task LoseAsync(string how, int lost, Action fault, Func<Task> mend)
+        async Task LoseAsync(string how, int lost, Action fault, Func<Task> repair)
         {
             if (!view.WaitUntilWhole(Topic, Replicas, StepMax)) throw new TimeoutException($"Not whole before broker {lost + 1} is {how}: {view.Describe(Topic)}");
-            if (!await Passing.UntilAsync(() => SparesOneAsync(cluster, http), StepMax))
+            if (!await Polling.UntilAsync(() => SparesOneAsync(cluster, http), StepMax))
                 throw new TimeoutException($"No broker could be spared before broker {lost + 1} is {how}.");
             load.Gaps.Restart();
-            Passing.Until(() => load.Gaps.AllAcknowledged(All, 20), StepMax);
+            Polling.Until(() => load.Gaps.AllAcknowledged(All, 20), StepMax);
             load.Gaps.Restart();
             fault();
-            var goesOn = Passing.Until(() => load.Gaps.AllAcknowledged(All, 200), StepMax);
+            var goesOn = Polling.Until(() => load.Gaps.AllAcknowledged(All, 200), StepMax);
             var gap = load.Gaps.Longest(All);
             verdict.Check(
                 string.Create(CultureInfo.InvariantCulture, $"broker {lost + 1} is {how}: writes go on within {GapMax.TotalSeconds * slack} s"),
                 goesOn && gap <= GapMax * slack,
                 string.Create(CultureInfo.InvariantCulture, $"longest gap {gap.TotalMilliseconds:F0} ms; {view.Describe(Topic)}"));
-            await mend();
+            await repair();
             verdict.Check($"broker {lost + 1}, which was {how}, is whole again by itself", view.WaitUntilWhole(Topic, Replicas, StepMax), view.Describe(Topic));
         }
     }
@@ -68,8 +68,8 @@ internal sealed class OneLostSuite(IReadOnlyList<string> broker, int slack, Verd
     {
         foreach (var broker in Enumerable.Range(0, Brokers))
         {
-            using var answer = await http.GetAsync(new Uri(cluster.AdminOf(broker), "restartz"));
-            if (!answer.IsSuccessStatusCode) return false;
+            using var response = await http.GetAsync(new Uri(cluster.AdminOf(broker), "restartz"));
+            if (!response.IsSuccessStatusCode) return false;
         }
 
         return true;

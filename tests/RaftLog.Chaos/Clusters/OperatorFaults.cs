@@ -29,15 +29,15 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         var plans = await PrepareAsync(cancels: true);
         if (isOrderly) await StopAsync([victim]);
         else cluster.Kill(victim);
-        if (!isImmediate) Passing.Rest(DetectionTime);
+        if (!isImmediate) Polling.Rest(DetectionTime);
 
         await BeginAsync(plans.Select(p => (p.Partition, (List<int>?)p.To)));
-        Passing.Rest(TimeSpan.FromMilliseconds(random.Next(2000)));
+        Polling.Rest(TimeSpan.FromMilliseconds(random.Next(2000)));
 
         // A leader that has not yet noticed the kill may make the dead broker part of its quorum, and then has to wait for it (ADR 0028).
         if (!isImmediate) RequireWrites($"reassignments while broker {victim + 1} is down", plans);
         await BeginAsync(plans.Where(p => p.IsCancelled).Select(p => (p.Partition, (List<int>?)null)));
-        Passing.Rest(TimeSpan.FromMilliseconds(random.Next(2000)));
+        Polling.Rest(TimeSpan.FromMilliseconds(random.Next(2000)));
         if (!isImmediate) RequireWrites($"cancelled reassignments while broker {victim + 1} is down", plans);
 
         await cluster.StartAsync(victim);
@@ -57,13 +57,13 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         if (isWaiting) await StopAsync([victim]);
         await BeginAsync(plans.Select(p => (p.Partition, (List<int>?)p.To)));
         if (isComplete) await AwaitReassignmentsAsync();
-        else Passing.Rest(TimeSpan.FromMilliseconds(random.Next(isWaiting ? 3000 : 500)));
+        else Polling.Rest(TimeSpan.FromMilliseconds(random.Next(isWaiting ? 3000 : 500)));
 
         await StopAsync(cluster.Running);
         var notices = CountCopyNotices();
         foreach (var directory in cluster.DataDirs)
         {
-            FolderPicture.Copy(directory, directory + ".backup");
+            FolderHashes.Copy(directory, directory + ".backup");
             Directory.Delete(directory, recursive: true);
             Directory.Move(directory + ".backup", directory);
         }
@@ -88,7 +88,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
     {
         await AwaitReassignmentsAsync();
         List<ReassignmentPlan> wrong = [];
-        if (!Passing.Until(() => (wrong = plans.FindAll(p => !p.Allows(view.ReplicasOf(topic, p.Partition), down))).Count == 0, StepMax))
+        if (!Polling.Until(() => (wrong = plans.FindAll(p => !p.Allows(view.ReplicasOf(topic, p.Partition), down))).Count == 0, StepMax))
         {
             var found = wrong.Select(p => $"{p} has {string.Join(',', view.ReplicasOf(topic, p.Partition))}");
             throw new InvalidOperationException($"Reassignments ended with the wrong replicas: {string.Join("; ", found)}.");
@@ -103,7 +103,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
     {
         await AwaitReassignmentsAsync();
         List<List<int>> assignment = [];
-        return Passing.Until(() => (assignment = [.. Enumerable.Range(0, partitions).Select(p => view.ReplicasOf(topic, p))]).TrueForAll(r => r.Count > 0), StepMax)
+        return Polling.Until(() => (assignment = [.. Enumerable.Range(0, partitions).Select(p => view.ReplicasOf(topic, p))]).TrueForAll(r => r.Count > 0), StepMax)
             ? assignment
             : throw new TimeoutException($"No broker returned the replicas of {topic}.");
     }
@@ -120,7 +120,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         foreach (var broker in cluster.Running)
         {
             int? left = null;
-            if (!await Passing.UntilAsync(async () => (left = await Reassignment.CountMovesAsync(cluster.BootstrapOf(broker))) == 0, StepMax))
+            if (!await Polling.UntilAsync(async () => (left = await Reassignment.CountMovesAsync(cluster.BootstrapOf(broker))) == 0, StepMax))
                 throw new TimeoutException($"{left} reassignments did not complete in {StepMax.TotalSeconds:F0} s ({view.Describe(topic)}).");
         }
     }
@@ -132,7 +132,7 @@ internal sealed class OperatorFaults(ChaosCluster cluster, ClusterView view, str
         foreach (var broker in cluster.Running)
         {
             var reasons = "";
-            var isRestartable = await Passing.UntilAsync(
+            var isRestartable = await Polling.UntilAsync(
                 async () =>
                 {
                     using var response = await http.GetAsync(new Uri(cluster.AdminOf(broker), "restartz"));

@@ -22,9 +22,9 @@ internal sealed class PowerControlSuite(Verdict verdict)
         using var load = new ClusterLoad(cluster.Bootstrap, Topic, Partitions, producers: 1, recordsPerSecond: 1000);
 
         // How many syncs a thousand records take depends on the machine.
-        var hasLied = Passing.Until(() => File.ReadAllText(cluster.LogOf(0)).Contains(PowerCutHost.FirstLie, StringComparison.Ordinal), LieMax);
+        var hasLied = Polling.Until(() => File.ReadAllText(cluster.LogOf(0)).Contains(PowerCutHost.FirstLie, StringComparison.Ordinal), LieMax);
         var before = load.Acknowledged;
-        Passing.Until(() => load.Acknowledged > before + 1000, LieMax);
+        Polling.Until(() => load.Acknowledged > before + 1000, LieMax);
         var acknowledged = load.Acknowledged;
         load.Abandon();
         cluster.CutPower(cluster.Running);

@@ -36,17 +36,17 @@ internal static class Reassignment
         var request = new AlterPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
         var asked = 0;
         var problem = "nobody was asked";
-        await Passing.UntilAsync(
+        await Polling.UntilAsync(
             async () =>
             {
                 // Any broker forwards to the controller; whichever does not answer at the moment is left out.
                 var broker = cluster.BootstrapOf(cluster.Running[asked++ % cluster.Running.Count]);
                 try
                 {
-                    var answer = await KafkaCall.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
-                    var rejected = answer.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode is not (ErrorCode.None or ErrorCode.NoReassignmentInProgress));
-                    problem = answer.ErrorCode != ErrorCode.None
-                        ? $"{topic}: {answer.ErrorCode}"
+                    var response = await KafkaCall.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
+                    var rejected = response.Responses.SelectMany(t => t.Partitions).Where(p => p.ErrorCode is not (ErrorCode.None or ErrorCode.NoReassignmentInProgress));
+                    problem = response.ErrorCode != ErrorCode.None
+                        ? $"{topic}: {response.ErrorCode}"
                         : string.Join(", ", rejected.Select(p => $"{topic}-{p.PartitionIndex}: {p.ErrorCode}"));
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
@@ -67,9 +67,9 @@ internal static class Reassignment
         var rows = Enumerable.Range(0, partitions)
             .Select(p => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = p, Replicas = [.. replicas] });
         var request = new AlterPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
-        var answer = await KafkaCall.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
-        if (answer.ErrorCode != ErrorCode.None) return answer.ErrorCode;
-        return answer.Responses.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None);
+        var response = await KafkaCall.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(broker, request, 0);
+        if (response.ErrorCode != ErrorCode.None) return response.ErrorCode;
+        return response.Responses.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None);
     }
 
     /// <summary>How many partitions are on the move, as a broker tells it; null when it did not.</summary>
@@ -77,9 +77,9 @@ internal static class Reassignment
     {
         try
         {
-            var answer = await KafkaCall.AskAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+            var response = await KafkaCall.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
                 broker, new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = null }, 0);
-            return answer.ErrorCode == ErrorCode.None ? answer.Topics.Sum(t => t.Partitions.Count) : null;
+            return response.ErrorCode == ErrorCode.None ? response.Topics.Sum(t => t.Partitions.Count) : null;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
         {
@@ -90,14 +90,14 @@ internal static class Reassignment
     private static async Task<string> WaitAsync(ChaosCluster cluster, string topic, int partition)
     {
         var request = new ListPartitionReassignmentsRequest { TimeoutMs = 30_000, Topics = null };
-        var isOver = await Passing.UntilAsync(
+        var isOver = await Polling.UntilAsync(
             async () =>
             {
                 try
                 {
-                    var answer = await KafkaCall.AskAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+                    var response = await KafkaCall.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
                         cluster.BootstrapOf(cluster.Running[0]), request, 0);
-                    return answer.ErrorCode == ErrorCode.None && !answer.Topics.Any(t => t.Name == topic && t.Partitions.Any(p => p.PartitionIndex == partition));
+                    return response.ErrorCode == ErrorCode.None && !response.Topics.Any(t => t.Name == topic && t.Partitions.Any(p => p.PartitionIndex == partition));
                 }
                 catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException)
                 {

@@ -26,7 +26,7 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         }
 
         cluster.Kill(cluster.Running);
-        var before = FolderPicture.Of(cluster.DataDir(0));
+        var before = FolderHashes.Of(cluster.DataDir(0));
         cluster.Wipe(1);
         cluster.Wipe(2);
 
@@ -36,7 +36,7 @@ internal sealed class WipedSeedsSuite(IReadOnlyList<string> broker, Verdict verd
         Launch(cluster, 0);
         await JudgeAsync(cluster, "beside the third", 0, 1, 2);
         cluster.Kill(cluster.Running);
-        var difference = string.Join(", ", before.Keys.Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Except(FolderPicture.Of(cluster.DataDir(0)).Keys));
+        var difference = string.Join(", ", before.Keys.Where(f => f.EndsWith(".log", StringComparison.Ordinal)).Except(FolderHashes.Of(cluster.DataDir(0)).Keys));
         verdict.Check("the third keeps its logs", difference.Length == 0, difference.Length == 0 ? "all are there" : $"{difference} is gone");
         if (verdict.HasFailed) cluster.KeepWork();
     }

@@ -53,7 +53,7 @@ internal sealed class GroupLoad : IDisposable
         var clock = Stopwatch.StartNew();
         for (long sent = 0; !_isEnding; sent++)
         {
-            Passing.Pace(clock, sent, recordsPerSecond);
+            Polling.Pace(clock, sent, recordsPerSecond);
             try
             {
                 _producer.Produce(new TopicPartition(topic, (int)(sent % partitions)), new Message<Null, byte[]> { Value = value }, Report);
@@ -61,7 +61,7 @@ internal sealed class GroupLoad : IDisposable
             }
             catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
             {
-                Passing.Moment();
+                Polling.Moment();
             }
         }
     }

@@ -46,7 +46,7 @@ internal sealed class GroupObserver : IDisposable
         while (!_isEnding)
         {
             await AskAsync(actor, address);
-            await Passing.HoldAsync(BetweenRounds, CancellationToken.None);
+            await Polling.HoldAsync(BetweenRounds, CancellationToken.None);
         }
     }
 
@@ -56,10 +56,10 @@ internal sealed class GroupObserver : IDisposable
         foreach (var group in _groups) Record(group, askedAt, GroupEventKind.Asked, actor, new long[_partitions]);
         try
         {
-            var answer = await KafkaCall.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+            var response = await KafkaCall.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
                 address, new OffsetFetchRequest { Groups = [.. _groups.Select(static group => new OffsetFetchRequest.Group { GroupId = group.Name, Topics = null })] }, Version);
             var toldAt = GroupHistory.Now;
-            foreach (var row in answer.Groups.Where(static row => row.ErrorCode == ErrorCode.None)) Take(row, toldAt, actor);
+            foreach (var row in response.Groups.Where(static row => row.ErrorCode == ErrorCode.None)) Take(row, toldAt, actor);
         }
         catch (IOException)
         {

@@ -152,7 +152,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         Cluster.ProcessOf(victim).Pause();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture, $"  broker {victim + 1}, which coordinates {group.Name}, freezes for {pause.TotalSeconds:F1} s"));
-        Passing.Rest(pause);
+        Polling.Rest(pause);
         Cluster.ProcessOf(victim).Resume();
         AwaitConvergence("a coordinator freezes", since);
         await RequireSettledAsync();
@@ -169,7 +169,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         var clock = Stopwatch.StartNew();
         var started = TimeSpan.FromMicroseconds((GroupHistory.Now - since) / 1000.0);
         var pending = _groups.ToList();
-        var isInTime = Passing.Until(
+        var isInTime = Polling.Until(
             () =>
             {
                 pending.RemoveAll(group =>
@@ -184,7 +184,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         if (isInTime) return;
         foreach (var group in pending) Console.WriteLine($"  NOT IN TIME {after}: {group.Name}: {group.Describe(since)}");
         _late += pending.Count;
-        if (Passing.Until(() => pending.TrueForAll(group => group.HasConverged(since)), RecoveryMax)) return;
+        if (Polling.Until(() => pending.TrueForAll(group => group.HasConverged(since)), RecoveryMax)) return;
         throw new TimeoutException($"{after}: a group never converged: {string.Join(" | ", pending.Select(group => group.Describe(since)))}");
     }
 
@@ -209,7 +209,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
         RequireWhole();
         if (_view is null) return;
         await _view.ElectPreferredAsync(OffsetsTopic); // does not wait for cluster.preferredLeaderDelay
-        if (!Passing.Until(() => _view.IsSettled(OffsetsTopic), RecoveryMax))
+        if (!Polling.Until(() => _view.IsSettled(OffsetsTopic), RecoveryMax))
             Console.WriteLine($"  coordinators have not come to rest after {RecoveryMax.TotalSeconds} s: {_view.Describe(OffsetsTopic)}");
     }
 
@@ -217,7 +217,7 @@ internal sealed class GroupsSuite(IReadOnlyList<string> broker, GroupFaultCounts
     {
         await _load!.EndAsync(); // started, as everything here
         var ends = Ends();
-        var caughtUp = Passing.Until(() => _groups.TrueForAll(group => _observer!.Newest(group).SequenceEqual(ends)), RecoveryMax);
+        var caughtUp = Polling.Until(() => _groups.TrueForAll(group => _observer!.Newest(group).SequenceEqual(ends)), RecoveryMax);
         verdict.Check("in the end, every group has committed every partition to its end", caughtUp, $"{ends.Sum()} records{(caughtUp ? "" : Behind(ends))}");
         await _observer!.EndAsync();
         foreach (var group in _groups) await group.EndAsync();

@@ -21,9 +21,9 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
     /// <summary>The coordinator (node id) of each group, as one broker tells it; -1 where there is none.</summary>
     internal async Task<Dictionary<string, int>> CoordinatorsAsync(IReadOnlyCollection<string>? of = null)
     {
-        var answer = await KafkaCall.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
+        var response = await KafkaCall.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(
             cluster.BootstrapOf(cluster.Running[0]), new FindCoordinatorRequest { CoordinatorKeys = [.. of ?? _names] }, FindVersion);
-        return answer.Coordinators.ToDictionary(static row => row.Key, static row => row.ErrorCode == ErrorCode.None ? row.NodeId : -1);
+        return response.Coordinators.ToDictionary(static row => row.Key, static row => row.ErrorCode == ErrorCode.None ? row.NodeId : -1);
     }
 
     /// <summary>
@@ -38,7 +38,7 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
         _position++;
         var wrong = 0;
         var waiting = new HashSet<string>(_names, StringComparer.Ordinal);
-        await Passing.UntilAsync(
+        await Polling.UntilAsync(
             async () =>
             {
                 foreach (var (node, row) in (await FindAsync(waiting)).GroupBy(static row => row.Value).Select(static g => (g.Key, g.Select(static row => row.Key).ToList())))
@@ -88,9 +88,9 @@ internal sealed class ManyGroups(ChaosCluster cluster, string topic, int partiti
 
     private async Task<(List<string> Known, int Wrong)> FetchAsync(int broker, List<string> of, long expected)
     {
-        var answer = await KafkaCall.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var response = await KafkaCall.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
             cluster.BootstrapOf(broker), new OffsetFetchRequest { Groups = [.. of.Select(static g => new OffsetFetchRequest.Group { GroupId = g, Topics = null })] }, FetchVersion);
-        var known = answer.Groups.Where(static row => row.ErrorCode == ErrorCode.None).ToList();
+        var known = response.Groups.Where(static row => row.ErrorCode == ErrorCode.None).ToList();
         var wrong = known.Count(row =>
         {
             var told = row.Topics.SelectMany(static t => t.Partitions).ToList();

@@ -41,7 +41,7 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
         verdict.Check("no acknowledged record is lost", lost == 0 && _acknowledged.Count >= Producers * BatchesInFlight, $"{lost} of {_acknowledged.Count}");
         var peaks = _cluster.Running.Select(i => MemorySuite.PeakResident(_cluster.ProcessOf(i).Id) >> 20).ToList();
         verdict.Check($"resident memory stays below {budgetMiB} MiB", peaks.Max() < budgetMiB, $"peaks of {string.Join(", ", peaks)} MiB");
-        verdict.Check("memory returns after the burst", Passing.Until(() => MostResident() < IdleBytesMax, WaitMax), $"{MostResident() >> 20} MiB");
+        verdict.Check("memory returns after the burst", Polling.Until(() => MostResident() < IdleBytesMax, WaitMax), $"{MostResident() >> 20} MiB");
     }
 
     public void Dispose()
@@ -75,7 +75,7 @@ internal sealed partial class MemoryBudgetSuite(IReadOnlyList<string> broker, in
     }
 
     private Task<bool> IsFoundAsync(ClusterView view, (int Partition, long Offset, byte[] Batch) record) =>
-        Passing.UntilAsync(async () => await RawRecords.CountFoundAsync(Leaders(view, Topic)[record.Partition], Topic, [record]) == 1, WaitMax);
+        Polling.UntilAsync(async () => await RawRecords.CountFoundAsync(Leaders(view, Topic)[record.Partition], Topic, [record]) == 1, WaitMax);
 
     private Dictionary<int, string> Leaders(ClusterView view, string topic) =>
         (view.Leaders(topic) ?? throw new TimeoutException("A Metadata request timed out under the load."))

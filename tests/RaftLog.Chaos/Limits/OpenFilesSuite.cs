@@ -36,7 +36,7 @@ internal sealed class OpenFilesSuite(IReadOnlyList<string> broker, int partition
 
         // A partition rejects records until it has elected its leader.
         var unwritten = Enumerable.Range(0, partitions).ToHashSet();
-        await Passing.UntilAsync(() => WriteAsync(cluster.Bootstrap, unwritten), TimeSpan.FromMinutes(3));
+        await Polling.UntilAsync(() => WriteAsync(cluster.Bootstrap, unwritten), TimeSpan.FromMinutes(3));
         var found = 0;
         foreach (var chunk in _acknowledged.Chunk(BatchesPerConnection)) found += await RawRecords.CountFoundAsync(cluster.Bootstrap, Topic, chunk);
         verdict.Check(

@@ -20,8 +20,8 @@ internal static class BrokerReasons
         {
             foreach (var question in Questions)
             {
-                var answer = await AnswerAsync(http, new Uri(string.Create(CultureInfo.InvariantCulture, $"http://localhost:{ports}{id}/{question}")));
-                said.Append(CultureInfo.InvariantCulture, $"\nbroker {id}, /{question}: {answer.TrimEnd().ReplaceLineEndings("; ")}");
+                var response = await AnswerAsync(http, new Uri(string.Create(CultureInfo.InvariantCulture, $"http://localhost:{ports}{id}/{question}")));
+                said.Append(CultureInfo.InvariantCulture, $"\nbroker {id}, /{question}: {response.TrimEnd().ReplaceLineEndings("; ")}");
             }
         }
 

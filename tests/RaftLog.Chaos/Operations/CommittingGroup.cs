@@ -114,7 +114,7 @@ internal sealed class CommittingGroup : IDisposable
             {
                 // The coordinator is on its way to another broker, or the group begins anew: then the next commit says as much.
                 if (e.Error.Code is ErrorCode.RebalanceInProgress or ErrorCode.IllegalGeneration or ErrorCode.UnknownMemberId or ErrorCode.Local_NoOffset) return;
-                Passing.Rest(TimeSpan.FromMilliseconds(50));
+                Polling.Rest(TimeSpan.FromMilliseconds(50));
             }
         }
     }

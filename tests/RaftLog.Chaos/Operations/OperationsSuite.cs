@@ -20,7 +20,7 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
     {
         using var cluster = ClusterByCommands.Create(broker, slack, verdict);
         if (cluster is null) return;
-        Customers? customers = null;
+        BackgroundClients? customers = null;
         try
         {
             foreach (var (section, commands) in OperationsPage.Read(await File.ReadAllTextAsync(page)))
@@ -28,7 +28,7 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
                 if (!await cluster.RunAsync(section, commands)) return;
                 if (customers is not null && !await SurviveAsync(cluster, customers, section)) return;
                 if (section != FirstOfOne) continue;
-                customers = new Customers(cluster.Bootstrap(), "orders", _failoverMax);
+                customers = new BackgroundClients(cluster.Bootstrap(), "orders", _failoverMax);
                 if (customers.AreAtWork()) continue;
                 verdict.Check($"{section}: producers and a consumer group are at work", false, await TooLateAsync(cluster));
                 return;
@@ -48,7 +48,7 @@ internal sealed class OperationsSuite(string broker, string page, double slack, 
     }
 
     /// <summary>Each broker dies once, and comes back by the page's own commands.</summary>
-    private async Task<bool> SurviveAsync(ClusterByCommands cluster, Customers customers, string section)
+    private async Task<bool> SurviveAsync(ClusterByCommands cluster, BackgroundClients customers, string section)
     {
         var clock = Stopwatch.StartNew();
         var running = cluster.Running();

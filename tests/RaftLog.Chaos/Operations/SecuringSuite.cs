@@ -22,7 +22,7 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
     {
         using var cluster = ClusterByCommands.Create(broker, slack, verdict);
         if (cluster is null) return;
-        Customers? open = null, secure = null;
+        BackgroundClients? open = null, secure = null;
         try
         {
             var making = OperationsPage.Read(await File.ReadAllTextAsync(operations));
@@ -31,13 +31,13 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
                 if (!await cluster.RunAsync(section, commands)) return;
             }
 
-            open = new Customers(cluster.Bootstrap(), "orders", _failoverMax);
+            open = new BackgroundClients(cluster.Bootstrap(), "orders", _failoverMax);
             foreach (var (section, commands) in OperationsPage.Read(await File.ReadAllTextAsync(page)))
             {
                 if (!await cluster.RunAsync(section, commands)) return;
                 if (section == Moving)
                 {
-                    secure = new Customers(cluster.Bootstrap("SECURE"), "payments", _failoverMax, ReadLogin(Path.Combine(cluster.DataDir, "billing.properties")));
+                    secure = new BackgroundClients(cluster.Bootstrap("SECURE"), "payments", _failoverMax, ReadLogin(Path.Combine(cluster.DataDir, "billing.properties")));
                     if (!await AreAtWorkAsync(cluster, secure, $"{section}: those that log in")) return;
                     await open.FinishAsync(verdict);
                 }
@@ -61,7 +61,7 @@ internal sealed class SecuringSuite(string broker, string operations, string pag
         }
     }
 
-    private async Task<bool> AreAtWorkAsync(ClusterByCommands cluster, Customers customers, string who)
+    private async Task<bool> AreAtWorkAsync(ClusterByCommands cluster, BackgroundClients customers, string who)
     {
         var clock = Stopwatch.StartNew();
         var areAtWork = customers.AreAtWork();

@@ -32,7 +32,7 @@ internal sealed class Link
     internal async Task PassAsync(int bytes, CancellationToken cancel)
     {
         var delay = Delay + (BytesPerSecond is { } limit ? TimeSpan.FromSeconds((double)bytes / limit) : TimeSpan.Zero);
-        if (delay > TimeSpan.Zero) await Passing.HoldAsync(delay, cancel);
+        if (delay > TimeSpan.Zero) await Polling.HoldAsync(delay, cancel);
         while (true)
         {
             Task? cut;

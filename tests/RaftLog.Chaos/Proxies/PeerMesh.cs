@@ -18,7 +18,7 @@ internal sealed class PeerMesh : IDisposable
     private readonly List<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<(int From, int To, Socket Near, Socket Far)> _open = [];
-    private int _strangers;
+    private int _rejectedConnections;
 
     /// <summary>Listens for each broker on one port and hands on to another.</summary>
     /// <param name="fronts">The ports that brokers are known by.</param>
@@ -42,7 +42,7 @@ internal sealed class PeerMesh : IDisposable
     }
 
     /// <summary>Connections from callers that are none of the other brokers, or that were gone before we looked.</summary>
-    internal int Strangers => Volatile.Read(ref _strangers);
+    internal int RejectedConnections => Volatile.Read(ref _rejectedConnections);
 
     /// <summary>The place behind the brokers', in a mesh that stands between them and one client.</summary>
     internal int Client => _targets.Length;
@@ -96,7 +96,7 @@ internal sealed class PeerMesh : IDisposable
         var from = CallerOf(near, to);
         if (from < 0)
         {
-            Interlocked.Increment(ref _strangers);
+            Interlocked.Increment(ref _rejectedConnections);
             Close(near, far);
             return;
         }

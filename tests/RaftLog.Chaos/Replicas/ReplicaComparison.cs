@@ -55,7 +55,7 @@ internal sealed record ReplicaComparison(int Partitions, int Replicas, long Entr
     internal static ReplicaComparison WhenSettled(IReadOnlyList<string> dataDirs, TimeSpan atMost, Predicate<string>? only = null)
     {
         ReplicaComparison? last = null;
-        Passing.Until(() => (last = Of(dataDirs, only)).IsEqual, atMost);
+        Polling.Until(() => (last = Of(dataDirs, only)).IsEqual, atMost);
         return last!; // it looks once at least
     }
 

@@ -22,8 +22,8 @@ internal sealed class ConfluentWorker : IDisposable
     private ConfluentWorker(string bootstrap, string group, string name)
     {
         _group = group;
-        var writing = new ProducerConfig(Impatient(bootstrap)) { TransactionalId = name, TransactionTimeoutMs = Pipeline.TimeoutMs };
-        var reading = new ConsumerConfig(Impatient(bootstrap))
+        var writing = new ProducerConfig(ShortTimeoutConfig(bootstrap)) { TransactionalId = name, TransactionTimeoutMs = Pipeline.TimeoutMs };
+        var reading = new ConsumerConfig(ShortTimeoutConfig(bootstrap))
         {
             GroupId = group,
             GroupInstanceId = name,
@@ -54,7 +54,7 @@ internal sealed class ConfluentWorker : IDisposable
     private bool IsStuck => Environment.TickCount64 > Volatile.Read(ref _stuckAtMs);
 
     /// <summary>A client that is back soon after its brokers are.</summary>
-    internal static ClientConfig Impatient(string bootstrap) =>
+    internal static ClientConfig ShortTimeoutConfig(string bootstrap) =>
         new() { BootstrapServers = bootstrap, ReconnectBackoffMs = 50, ReconnectBackoffMaxMs = 300, RetryBackoffMs = 50, RetryBackoffMaxMs = 200 };
 
     internal static int Run(string[] arguments)
@@ -70,7 +70,7 @@ internal sealed class ConfluentWorker : IDisposable
             var (worker, prefix) = (new ConfluentWorker(bootstrap, group, name), $"{name}.{life}.{start}");
             var work = new Thread(() => worker.WorkUntilFailure(prefix));
             work.Start();
-            Passing.Until(() => !work.IsAlive || worker.IsStuck, TimeSpan.MaxValue);
+            Polling.Until(() => !work.IsAlive || worker.IsStuck, TimeSpan.MaxValue);
             if (work.IsAlive) Console.WriteLine("R Stuck");
         }
     }
@@ -125,7 +125,7 @@ internal sealed class ConfluentWorker : IDisposable
         {
             Write(transaction);
             Console.WriteLine($"W {transaction}");
-            Passing.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs));
+            Polling.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs));
             if (commits)
             {
                 Console.WriteLine($"C {transaction}");

@@ -35,7 +35,7 @@ internal sealed class ResultReader : IAsyncDisposable
 
     private void Read(string bootstrap)
     {
-        var config = new ConsumerConfig(ConfluentWorker.Impatient(bootstrap))
+        var config = new ConsumerConfig(ConfluentWorker.ShortTimeoutConfig(bootstrap))
         {
             GroupId = "unused",
             IsolationLevel = IsolationLevel.ReadCommitted,

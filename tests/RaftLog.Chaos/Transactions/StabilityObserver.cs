@@ -63,15 +63,15 @@ internal sealed class StabilityObserver : IAsyncDisposable
                 // It is dead, or does not answer.
             }
 
-            await Passing.HoldAsync(BetweenRounds, CancellationToken.None);
+            await Polling.HoldAsync(BetweenRounds, CancellationToken.None);
         }
     }
 
     private async Task AskForPartitionsAsync(string broker)
     {
         var askedAt = _clock.Elapsed;
-        var answers = await KafkaCall.AskAllAsync<ListOffsetsRequest, ListOffsetsResponse>(broker, [Question(isolation: 0), Question(isolation: 1)], ListOffsetsVersion);
-        var (ends, stables) = (Offsets(answers[0]), Offsets(answers[1]));
+        var responses = await KafkaCall.AskAllAsync<ListOffsetsRequest, ListOffsetsResponse>(broker, [Question(isolation: 0), Question(isolation: 1)], ListOffsetsVersion);
+        var (ends, stables) = (Offsets(responses[0]), Offsets(responses[1]));
         foreach (var subject in ends.Keys.Intersect(stables.Keys)) Record(new StableSample(subject, askedAt, _clock.Elapsed, stables[subject], ends[subject]));
         return;
 
@@ -86,7 +86,7 @@ internal sealed class StabilityObserver : IAsyncDisposable
             })],
         };
 
-        static Dictionary<string, long> Offsets(ListOffsetsResponse answer) => answer.Topics
+        static Dictionary<string, long> Offsets(ListOffsetsResponse response) => response.Topics
             .SelectMany(static topic => topic.Partitions.Where(static p => p is { ErrorCode: ErrorCode.None, Offset: >= 0 }).Select(p => ($"{topic.Name}-{p.PartitionIndex}", p.Offset)))
             .ToDictionary();
     }
@@ -94,8 +94,8 @@ internal sealed class StabilityObserver : IAsyncDisposable
     private async Task AskForGroupsAsync(string broker)
     {
         var askedAt = _clock.Elapsed;
-        var answers = await KafkaCall.AskAllAsync<OffsetFetchRequest, OffsetFetchResponse>(broker, [Question(requireStable: false), Question(requireStable: true)], OffsetFetchVersion);
-        var (committed, strict) = (Rows(answers[0]), Rows(answers[1]));
+        var responses = await KafkaCall.AskAllAsync<OffsetFetchRequest, OffsetFetchResponse>(broker, [Question(requireStable: false), Question(requireStable: true)], OffsetFetchVersion);
+        var (committed, strict) = (Rows(responses[0]), Rows(responses[1]));
         foreach (var subject in committed.Keys.Intersect(strict.Keys))
         {
             var position = committed[subject].CommittedOffset;
@@ -114,7 +114,7 @@ internal sealed class StabilityObserver : IAsyncDisposable
             })],
         };
 
-        static Dictionary<string, OffsetFetchResponse.Partitions> Rows(OffsetFetchResponse answer) => answer.Groups
+        static Dictionary<string, OffsetFetchResponse.Partitions> Rows(OffsetFetchResponse response) => response.Groups
             .Where(static group => group.ErrorCode == ErrorCode.None)
             .SelectMany(static group => group.Topics.SelectMany(static topic => topic.Partitions)
                 .Where(static p => p.ErrorCode is ErrorCode.None or ErrorCode.UnstableOffsetCommit).Select(p => ($"{group.GroupId}-{p.PartitionIndex}", p)))

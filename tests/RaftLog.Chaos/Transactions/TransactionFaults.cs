@@ -5,12 +5,12 @@ using RaftLog.Protocol.Messages;
 namespace RaftLog.Chaos.Transactions;
 
 /// <summary>Brings faults upon workers and brokers, each while a transaction is under way, and notes when brokers were out.</summary>
-internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, Workforce workforce, StabilityObserver observer, Random random, Stopwatch clock)
+internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, WorkerGroups workforce, StabilityObserver observer, Random random, Stopwatch clock)
 {
     /// <summary>A fault comes this close to the moment at which a worker ends a transaction: before the commit, during it, or early in the next.</summary>
     private const int SpreadMs = 20;
 
-    private static readonly Harm[] Harms = Enum.GetValues<Harm>();
+    private static readonly TransactionFaultKind[] Harms = Enum.GetValues<TransactionFaultKind>();
 
     private readonly List<(TimeSpan From, TimeSpan To)> _outages = [];
     private int _count;
@@ -37,11 +37,11 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         }
     }
 
-    private static Harm HarmOf(int number) => Harms[number % Harms.Length];
+    private static TransactionFaultKind HarmOf(int number) => Harms[number % Harms.Length];
 
     private Worker WorkerOf(int number) => workforce.Workers[number % workforce.Workers.Count];
 
-    private Task KeepAwayAsync(Worker worker, Harm harm, Action awaitProgress)
+    private Task KeepAwayAsync(Worker worker, TransactionFaultKind harm, Action awaitProgress)
     {
         worker.AwaitOpenTransaction(TransactionsSuite.RecoveryMax);
         var end = workforce.Inflict(harm, worker, random);
@@ -52,7 +52,7 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     }
 
     /// <summary>Nine kinds: each harm to each of the brokers that a worker's transaction depends on.</summary>
-    private async Task HarmBrokerAsync(int kind, Worker worker, Harm? ofWorker)
+    private async Task HarmBrokerAsync(int kind, Worker worker, TransactionFaultKind? ofWorker)
     {
         var partition = random.Next(Pipeline.Partitions);
         var (broker, role) = (kind / Harms.Length % 3) switch
@@ -68,9 +68,9 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
         if (ofWorker is not null) Say($"{ofWorker} {worker.Name}");
 
         // A successor fences its predecessor while the brokers are still at their elections.
-        if (ofWorker == Harm.Kill) endOfWorker?.Invoke();
-        Passing.Rest(TimeSpan.FromMilliseconds(random.Next(1300, 1800)));
-        if (ofWorker != Harm.Kill) endOfWorker?.Invoke();
+        if (ofWorker == TransactionFaultKind.Kill) endOfWorker?.Invoke();
+        Polling.Rest(TimeSpan.FromMilliseconds(random.Next(1300, 1800)));
+        if (ofWorker != TransactionFaultKind.Kill) endOfWorker?.Invoke();
         await endOfBroker();
         await AwaitWholeAsync(from);
     }
@@ -78,19 +78,19 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     private int LeaderOf(int partition)
     {
         var node = 0;
-        return Passing.Until(() => (node = view.Leaders(Pipeline.Plain)?[partition] ?? 0) > 0, TransactionsSuite.RecoveryMax)
+        return Polling.Until(() => (node = view.Leaders(Pipeline.Plain)?[partition] ?? 0) > 0, TransactionsSuite.RecoveryMax)
             ? node - 1
             : throw new TimeoutException($"Nobody leads {Pipeline.Plain}-{partition}.");
     }
 
-    private Func<Task> Inflict(Harm harm, int broker)
+    private Func<Task> Inflict(TransactionFaultKind harm, int broker)
     {
         switch (harm)
         {
-            case Harm.Kill:
+            case TransactionFaultKind.Kill:
                 cluster.Kill(broker);
                 return () => cluster.StartAsync(broker);
-            case Harm.Freeze:
+            case TransactionFaultKind.Freeze:
                 cluster.ProcessOf(broker).Pause();
                 return () => Task.Run(cluster.ProcessOf(broker).Resume);
             default:
@@ -116,7 +116,7 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     private TimeSpan AwaitMoment(Worker worker)
     {
         worker.AwaitOpenTransaction(TransactionsSuite.RecoveryMax);
-        Passing.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs + random.Next(-SpreadMs, SpreadMs)));
+        Polling.Rest(TimeSpan.FromMilliseconds(Pipeline.HoldMs + random.Next(-SpreadMs, SpreadMs)));
         return clock.Elapsed;
     }
 
@@ -124,7 +124,7 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
     {
         // Metadata alone will not do: brokers that have just started name leaders who are not elected yet.
         var back = clock.Elapsed;
-        if (!await Passing.UntilAsync(async () => observer.HasSeenAll(back) && await AreAllCoordinatedAsync(), TransactionsSuite.RecoveryMax))
+        if (!await Polling.UntilAsync(async () => observer.HasSeenAll(back) && await AreAllCoordinatedAsync(), TransactionsSuite.RecoveryMax))
             throw new TimeoutException("Not all leaders and coordinators answer again.");
         foreach (var topic in TransactionsSuite.Topics)
         {
@@ -137,9 +137,9 @@ internal sealed class TransactionFaults(ChaosCluster cluster, ClusterView view, 
 
     private async Task<bool> AreAllCoordinatedAsync()
     {
-        var answers = await Task.WhenAll(cluster.Running.Select(broker =>
-            KafkaCall.AskAsync<ListTransactionsRequest, ListTransactionsResponse>(cluster.BootstrapOf(broker), new ListTransactionsRequest(), 0)));
-        return answers.Sum(static answer => answer.TransactionStates.Count) == workforce.Workers.Count;
+        var responses = await Task.WhenAll(cluster.Running.Select(broker =>
+            KafkaCall.RoundTripAsync<ListTransactionsRequest, ListTransactionsResponse>(cluster.BootstrapOf(broker), new ListTransactionsRequest(), 0)));
+        return responses.Sum(static response => response.TransactionStates.Count) == workforce.Workers.Count;
     }
 
     private void Say(string fault) => Console.WriteLine($"  {++_count,3} {clock.Elapsed:mm\\:ss\\.f} {fault}");

@@ -42,7 +42,7 @@ internal sealed class TransactionsSuite(IReadOnlyList<string> broker, Transactio
         using var cluster = new ChaosCluster(broker, 3, Settings);
         try
         {
-            using var workforce = new Workforce(cluster, verdict);
+            using var workforce = new WorkerGroups(cluster, verdict);
             await cluster.StartAllAsync();
             using var view = new ClusterView(cluster.Bootstrap);
             await view.CreateTopicAsync(Pipeline.Input, Pipeline.Partitions, cluster.Count);
@@ -59,7 +59,7 @@ internal sealed class TransactionsSuite(IReadOnlyList<string> broker, Transactio
         if (verdict.HasFailed) cluster.KeepWork();
     }
 
-    private async Task WorkAsync(ChaosCluster cluster, ClusterView view, Workforce workforce)
+    private async Task WorkAsync(ChaosCluster cluster, ClusterView view, WorkerGroups workforce)
     {
         using var load = new GroupLoad(cluster.Bootstrap, Pipeline.Input, Pipeline.Partitions, RecordsPerSecond);
         await using var observer = new StabilityObserver(cluster, Topics, workforce.Groups, _clock);
@@ -91,12 +91,12 @@ internal sealed class TransactionsSuite(IReadOnlyList<string> broker, Transactio
         {
             var unwritten = (load.Sent / Pipeline.Partitions) + 1;
             var behind = workforce.Groups.Where(group => !live.HasPassed(group, unwritten));
-            if (!Passing.Until(() => !behind.Any(), RecoveryMax))
+            if (!Polling.Until(() => !behind.Any(), RecoveryMax))
                 throw new TimeoutException($"Results of {string.Join(" and ", behind)} do not come. Unstable: [{observer.DescribeHeld()}]");
         }
     }
 
-    private void Await(string claim, Func<bool> holds) => verdict.Check(claim, Passing.Until(holds, RecoveryMax), $"at {_clock.Elapsed:mm\\:ss\\.f}");
+    private void Await(string claim, Func<bool> holds) => verdict.Check(claim, Polling.Until(holds, RecoveryMax), $"at {_clock.Elapsed:mm\\:ss\\.f}");
 
     private void Judge(TransactionHistory history, List<StableSample> samples, StabilityChecker stability)
     {

@@ -11,10 +11,10 @@ public class GroupLagTests(LiveCluster live)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Nobody_reads_and_people_are_told_in_sentences()
+    public async Task A_group_without_members_is_explained_in_text_output()
     {
-        var scene = await Scene.SetAsync(live);
-        await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers");
+        var scene = await CliScenario.SetAsync(live);
+        await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers");
 
         var told = await scene.Shell.UntilAsync($"explain group {scene.Billing} --for 100ms", static outcome => outcome.Lines.Length == 9 && outcome.Error.Length == 0);
 
@@ -26,11 +26,11 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task Who_came_and_went_is_told_to_those_who_may_read_the_log()
+    public async Task Membership_changes_are_shown_to_users_authorized_to_read_the_log()
     {
         await using var own = await LiveCluster.StartAsync(1);
-        var scene = await Scene.SetAsync(own);
-        var alice = await OperatorScene.AliceAsync(scene);
+        var scene = await CliScenario.SetAsync(own);
+        var alice = await OperatorScenario.AliceAsync(scene);
         foreach (var what in (string[])["--cluster", "--topic orders", "--group billing"]) await scene.DoAsync($"acl add --user alice --operation describe {what}");
         foreach (var (group, clientId) in ((string, string)[])[(scene.Billing, "worker"), (scene.Payments, "other")])
         {
@@ -39,8 +39,8 @@ public class GroupLagTests(LiveCluster live)
             await consumer.ReadAsync(Ct).FirstAsync(Ct);
         }
 
-        var told = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers", static seen => seen.Evidence.Contains(" left (", StringComparison.Ordinal));
-        var screened = await Explained.ByAsync(alice, $"group {scene.Billing}", "noMembers");
+        var told = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "noMembers", static seen => seen.Evidence.Contains(" left (", StringComparison.Ordinal));
+        var screened = await ExplainOutput.ByAsync(alice, $"group {scene.Billing}", "noMembers");
 
         Assert.Matches($@"Z Group {scene.Billing}: client worker at 127.0.0.1 joined, .*Z Group {scene.Billing}: client worker at 127.0.0.1 left", told.Evidence);
         Assert.DoesNotMatch("client other|: rebalance", told.Evidence);
@@ -50,35 +50,35 @@ public class GroupLagTests(LiveCluster live)
     [Fact]
     public async Task A_transaction_that_stays_open()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
         await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static _ => 2L), Ct);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
 
-        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen => seen.Command.StartsWith("txn describe", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "openTransaction", static seen => seen.Command.StartsWith("txn describe", StringComparison.Ordinal));
 
         Assert.Equal(scene.Own("Transaction 'payments' blocks read_committed consumers of orders/0 at offset 2."), seen.Problem);
         Assert.Contains("Its timeout of 10 min aborts it in", seen.Evidence, StringComparison.Ordinal);
-        await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other => other.Problem == seen.Problem);
+        await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/0", "openTransaction", other => other.Problem == seen.Problem);
 
         // Who has read past it does not wait for it.
         await scene.DoAsync("produce orders -p 0", "later\nstill later\n");
         await live.Client.Admin.AlterGroupOffsetsAsync(scene.Payments, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 3 }, Ct);
-        await Explained.UntilAsync(scene.Shell, $"group {scene.Payments}", static seen => seen.Codes is ["noMembers"]);
+        await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Payments}", static seen => seen.Codes is ["noMembers"]);
 
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
         await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 5 }, Ct);
 
         // Its marker is a lag that nobody need look into.
-        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records. Its lag of 1 counts offsets that consumers never receive");
+        await ExplainOutput.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records. Its lag of 1 counts offsets that consumers never receive");
     }
 
     [Fact]
     public async Task A_record_that_is_tried_again_and_again()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
         await scene.DoAsync("produce orders", "good\ngood\npoison\ngood\n");
-        var worker = Beside.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
+        var worker = BackgroundProgram.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
         {
             using var backOff = new PeriodicTimer(TimeSpan.FromMilliseconds(30));
             await foreach (var record in consumer.ReadAsync(end))
@@ -87,15 +87,15 @@ public class GroupLagTests(LiveCluster live)
                 else if (await backOff.WaitForNextTickAsync(end)) await SeekAsync(consumer, record, end);
             }
         });
-        Explained seen;
-        await using (worker) seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Figures[0].GetProperty("offset").ToString() == "2");
+        ExplainOutput seen;
+        await using (worker) seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Figures[0].GetProperty("offset").ToString() == "2");
 
         Assert.Equal(scene.Own("The group keeps retrying a record of orders/0, at or shortly after offset 2."), seen.Problem);
         Assert.Matches(@"^(A consumer|Member 'worker' at 127.0.0.1) fetched that offset \d+ times in 1 s", seen.Evidence);
         Assert.Contains("poison", (await scene.Shell.DoAsync(seen.Command)).Out, StringComparison.Ordinal);
         await scene.Shell.DoAsync($"{seen.AdvisedCommand} --yes");
-        await using var mended = Beside.Member(scene, scene.Orders, "worker", Beside.Reads());
-        await Explained.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records.");
+        await using var mended = BackgroundProgram.Member(scene, scene.Orders, "worker", BackgroundProgram.Reads());
+        await ExplainOutput.WellAsync(scene.Shell, $"group {scene.Billing}", "has consumed all records.");
 
         static async Task SeekAsync(Consumer<string, byte[]> consumer, ConsumedRecord<string, byte[]> record, CancellationToken end)
         {
@@ -107,8 +107,8 @@ public class GroupLagTests(LiveCluster live)
     [Fact]
     public async Task A_record_that_is_never_done_while_other_partitions_go_on()
     {
-        var scene = await Scene.SetAsync(live);
-        await using var worker = Beside.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
+        var scene = await CliScenario.SetAsync(live);
+        await using var worker = BackgroundProgram.Member(scene, scene.Orders, "worker", acks: AckMode.Explicit, read: async (consumer, end) =>
         {
             await foreach (var record in consumer.ReadAsync(end))
             {
@@ -116,9 +116,9 @@ public class GroupLagTests(LiveCluster live)
             }
         });
 
-        var idle = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen => seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal));
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
-        var busy = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal));
+        var idle = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "memberStuck", seen => seen.Problem.Contains($"committed in {scene.Orders}/2 for", StringComparison.Ordinal));
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 2);
+        var busy = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "poisonRecord", static seen => seen.Problem.EndsWith("/2.", StringComparison.Ordinal));
 
         Assert.Equal(scene.Own("The group is probably stuck on the record at offset 1 of orders/2."), busy.Problem);
         Assert.Equal(idle.Command, busy.Command);
@@ -128,32 +128,32 @@ public class GroupLagTests(LiveCluster live)
     [Fact]
     public async Task Neither_rare_commits_nor_other_readers_make_a_record_poison()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders);
         await live.Client.Admin.AlterGroupOffsetsAsync(scene.Billing, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
         await scene.DoAsync("produce orders", "first\n");
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1);
-        await using var first = Beside.Follower(scene, scene.Orders);
-        await using var second = Beside.Follower(scene, scene.Orders);
-        await using var third = Beside.Follower(scene, scene.Orders);
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1);
+        await using var first = BackgroundProgram.Follower(scene, scene.Orders);
+        await using var second = BackgroundProgram.Follower(scene, scene.Orders);
+        await using var third = BackgroundProgram.Follower(scene, scene.Orders);
 
-        Assert.DoesNotContain("poisonRecord", (await Explained.UntilAsync(scene.Shell, $"group {scene.Billing}", static seen => seen.Codes.Contains("noMembers"))).Codes);
+        Assert.DoesNotContain("poisonRecord", (await ExplainOutput.UntilAsync(scene.Shell, $"group {scene.Billing}", static seen => seen.Codes.Contains("noMembers"))).Codes);
 
-        await using var streams = Beside.Member(scene, scene.Orders, "streams", Beside.Reads(), AckMode.Explicit);
-        await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "notCommittedYet");
+        await using var streams = BackgroundProgram.Member(scene, scene.Orders, "streams", BackgroundProgram.Reads(), AckMode.Explicit);
+        await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "notCommittedYet");
     }
 
     [Fact]
     public async Task One_member_that_is_slower_than_the_other()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Orders, partitions: 2);
-        await using var slow = Beside.Member(scene, scene.Orders, "tortoise", Beside.Reads(each: TimeSpan.FromMilliseconds(200)));
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 2);
-        var alone = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("The group has 1 member for 2 partitions.", StringComparison.Ordinal));
-        await using var quick = Beside.Member(scene, scene.Orders, "hare", Beside.Reads());
+        await using var slow = BackgroundProgram.Member(scene, scene.Orders, "tortoise", BackgroundProgram.Reads(each: TimeSpan.FromMilliseconds(200)));
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 2);
+        var alone = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "tooSlow", static seen => seen.Evidence.EndsWith("The group has 1 member for 2 partitions.", StringComparison.Ordinal));
+        await using var quick = BackgroundProgram.Member(scene, scene.Orders, "hare", BackgroundProgram.Reads());
 
-        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "laggingMember", static seen => seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing} --for 1s", "laggingMember", static seen => seen.Problem.StartsWith("Member 'tortoise' at 127.0.0.1 is behind in", StringComparison.Ordinal));
 
         Assert.StartsWith("Add members", alone.Advice, StringComparison.Ordinal);
         Assert.EndsWith(", while 1 other keeps up.", seen.Problem, StringComparison.Ordinal);
@@ -164,12 +164,12 @@ public class GroupLagTests(LiveCluster live)
     public async Task A_member_that_a_quota_holds_back()
     {
         await using var own = await LiveCluster.StartAsync(1);
-        var scene = await Scene.SetAsync(own);
+        var scene = await CliScenario.SetAsync(own);
         await scene.DoAsync("quota set --client-id worker consumer_byte_rate=1KiB");
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1, bytes: 15_000);
-        await using var worker = Beside.Member(scene, scene.Orders, "worker", Beside.Reads());
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1, bytes: 15_000);
+        await using var worker = BackgroundProgram.Member(scene, scene.Orders, "worker", BackgroundProgram.Reads());
 
-        var seen = await Explained.ByAsync(scene.Shell, $"group {scene.Billing}", "quota");
+        var seen = await ExplainOutput.ByAsync(scene.Shell, $"group {scene.Billing}", "quota");
 
         Assert.Equal("Client 'worker' at 127.0.0.1 is throttled by the quota consumer_byte_rate.", seen.Problem);
     }
@@ -177,12 +177,12 @@ public class GroupLagTests(LiveCluster live)
     [Fact]
     public async Task Records_that_went_before_they_were_read_and_a_name_that_a_shell_would_run()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        var group = Scene.Unique("it's/$(true)");
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var group = CliScenario.Unique("it's/$(true)");
         await live.Client.Admin.AlterGroupOffsetsAsync(group, new Dictionary<TopicPartition, long> { [new(scene.Orders, 0)] = 0 }, Ct);
         await scene.DoAsync("topic trim orders --before @1 --yes");
 
-        var seen = await Explained.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
+        var seen = await ExplainOutput.UntilAsync(scene.Shell, $"group \"{group}\"", static seen => seen.Codes is ["noMembers", "recordsGone"]);
 
         Assert.Contains(scene.Own("The committed offset of orders/0 is 0, but the log start offset is 1."), seen.Causes[1].ToString(), StringComparison.Ordinal);
         Assert.Equal(["'its/$(true)'", "eu.orders"], ((string[])["its/$(true)", "eu.orders"]).Select(Phrases.ShellArgument));
@@ -190,9 +190,9 @@ public class GroupLagTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task What_is_not_there_is_said()
+    public async Task A_missing_resource_is_reported()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
 
         (await scene.RunAsync("explain group payments")).Fails(ExitCode.NotFound, "There is no group");
         (await scene.RunAsync("explain partition payments/0")).Fails(ExitCode.NotFound, "There is no topic");

@@ -24,7 +24,7 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         _shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{_machines[0].Server!.KafkaEndpoints[0]}";
         _shell.Variables["RAFTLOG_ADMIN_URL"] = $"http://{_machines[0].Server!.AdminEndpoint}";
         await _shell.UntilAsync("topic create orders --replicas 3", static outcome => outcome.ExitCode is ExitCode.Success or ExitCode.Conflict);
-        await Explained.WellAsync(_shell, Question, "3 of 3");
+        await ExplainOutput.WellAsync(_shell, Question, "3 of 3");
     }
 
     public async ValueTask DisposeAsync()
@@ -38,14 +38,14 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
     {
         _machines[1].Ahead = TimeSpan.FromHours(-2);
 
-        var wrong = await Explained.ByAsync(_shell, Question, "clock", static seen => seen.Problem.Contains("behind", StringComparison.Ordinal));
+        var wrong = await ExplainOutput.ByAsync(_shell, Question, "clock", static seen => seen.Problem.Contains("behind", StringComparison.Ordinal));
 
         Assert.Matches("^The clock of broker 2 is behind that of broker [13].$", wrong.Problem);
         Assert.Matches("which is off by (2 h|1[12][0-9.]+ min).$", wrong.Evidence);
 
         _machines[1].Ahead = TimeSpan.FromDays(10);
 
-        var expired = await Explained.ByAsync(_shell, "slow", "certificate");
+        var expired = await ExplainOutput.ByAsync(_shell, "slow", "certificate");
         Assert.Equal("The certificate of broker 2 for other brokers has expired: new TLS connections fail.", expired.Problem);
         Assert.Contains("clock", expired.Codes);
     }
@@ -57,11 +57,11 @@ public sealed class MachineFaultTests(LiveCluster live) : IAsyncLifetime
         using var giveUp = new CancellationTokenSource();
         await _machines[2].Server!.DisposeAsync();
         _machines[2].Server = null;
-        await Explained.ByAsync(_shell, Question, "brokerDown", static seen => seen.Evidence.Contains("refused", StringComparison.Ordinal));
+        await ExplainOutput.ByAsync(_shell, Question, "brokerDown", static seen => seen.Evidence.Contains("refused", StringComparison.Ordinal));
 
         var starting = _machines[2].StartAsync(_machines, other.Issue("stranger"), other.CaFile, giveUp.Token);
 
-        var seen = await Explained.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(_shell, Question, "certificate", static seen => seen.Evidence.Contains("CN=stranger", StringComparison.Ordinal));
         Assert.Equal("Broker 3 is disconnected from its peers, because a TLS certificate was rejected.", seen.Problem);
         Assert.Contains("its certificate is refused: CN=stranger is not trusted", seen.Evidence, StringComparison.Ordinal);
         await giveUp.CancelAsync();

@@ -14,31 +14,31 @@ public class SlowProduceTests
     public async Task A_full_disk()
     {
         await using var live = await LiveCluster.StartAsync(1);
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await live.Cluster[1].Faults.FillDiskAsync();
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1);
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1);
 
-        var seen = await Explained.ByAsync(scene.Shell, "slow --for 1s", "diskFull", static seen => seen.Evidence.Contains("failed with KAFKA_STORAGE_ERROR", StringComparison.Ordinal));
+        var seen = await ExplainOutput.ByAsync(scene.Shell, "slow --for 1s", "diskFull", static seen => seen.Evidence.Contains("failed with KAFKA_STORAGE_ERROR", StringComparison.Ordinal));
 
         Assert.Equal("The disk of broker 1 is full, so the broker rejects produce requests.", seen.Problem);
         Assert.Contains($"Largest replicas: {scene.Orders}/", seen.Evidence, StringComparison.Ordinal);
         Assert.Single(seen.Codes, "diskFull");
-        Assert.EndsWith("Client requests are rejected or blocked.", (await Explained.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer, StringComparison.Ordinal);
+        Assert.EndsWith("Client requests are rejected or blocked.", (await ExplainOutput.ByAsync(scene.Shell, $"partition {scene.Orders}/1", "diskFull")).Answer, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Slow_disks_of_followers_and_one_that_hangs()
     {
         await using var live = await LiveCluster.StartAsync(3, isSteady: true);
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var leader = await live.Cluster.LeaderOfAsync(scene.Orders, cancellationToken: Ct);
         int[] followers = [.. Enumerable.Range(1, 3).Except([leader])];
-        await using var shop = Beside.Producer(scene, scene.Orders, partitions: 1);
+        await using var shop = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1);
 
         foreach (var follower in followers) live.Cluster[follower].Faults.DiskDelay = Sync;
 
         // The time is booked where it went.
-        var slow = await Explained.ByAsync(scene.Shell, "slow --for 1s", "slowDisk", seen => followers.Contains(seen.Broker)
+        var slow = await ExplainOutput.ByAsync(scene.Shell, "slow --for 1s", "slowDisk", seen => followers.Contains(seen.Broker)
             && seen.Figures[leader - 1].GetProperty("batches").GetInt32() > 0
             && seen.Figures[leader - 1].GetProperty("followersMs").GetDouble() > Sync.TotalMilliseconds / 2
             && seen.Figures[leader - 1].GetProperty("diskMs").GetDouble() < Sync.TotalMilliseconds / 2);
@@ -48,7 +48,7 @@ public class SlowProduceTests
         foreach (var follower in followers) live.Cluster[follower].Faults.DiskDelay = TimeSpan.FromHours(1);
 
         // No sync ends, so there is no mean to go by.
-        var hung = await Explained.ByAsync(scene.Shell, "slow", "slowDisk", seen => followers.Contains(seen.Broker)
+        var hung = await ExplainOutput.ByAsync(scene.Shell, "slow", "slowDisk", seen => followers.Contains(seen.Broker)
             && seen.Answer.StartsWith("No batch was accepted", StringComparison.Ordinal) && seen.Causes[0].GetProperty("severity").GetString() == "error");
         Assert.Matches($"^Records waited for the disk for the entire 300 ms.* {scene.Orders}/0 has not committed offset", hung.Evidence);
         foreach (var follower in followers) await live.Cluster[follower].Faults.HealAsync();
@@ -58,15 +58,15 @@ public class SlowProduceTests
     public async Task A_quota_names_its_client_to_those_who_may_know()
     {
         await using var live = await LiveCluster.StartAsync(1);
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync("quota set --client-id greedy producer_byte_rate=1KiB");
-        var alice = await OperatorScene.AliceAsync(scene);
+        var alice = await OperatorScenario.AliceAsync(scene);
         await scene.DoAsync("acl add --user alice --operation describe --cluster");
-        await using var modest = Beside.Producer(scene, scene.Orders, partitions: 1);
-        await using var greedy = Beside.Producer(scene, scene.Orders, partitions: 1, "greedy", bytes: 15_000);
+        await using var modest = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1);
+        await using var greedy = BackgroundProgram.Producer(scene, scene.Orders, partitions: 1, "greedy", bytes: 15_000);
 
-        var seen = await Explained.ByAsync(scene.Shell, "slow", "quota");
-        var screened = await Explained.ByAsync(alice, "slow", "quota");
+        var seen = await ExplainOutput.ByAsync(scene.Shell, "slow", "quota");
+        var screened = await ExplainOutput.ByAsync(alice, "slow", "quota");
 
         Assert.Equal("Client 'greedy' at 127.0.0.1 is throttled by the quota producer_byte_rate.", seen.Problem);
         Assert.EndsWith("The quota is 1 KiB/s on each broker. The principal is User:admin.", seen.Evidence, StringComparison.Ordinal);

@@ -8,8 +8,8 @@ public class AdvisedCommandTests(LiveCluster live)
     [Fact]
     public async Task A_pasted_command_reaches_the_cluster_that_was_explained()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
         var flags = $"-b {live.LoginServers} --admin-url {live.AdminUrl} --sasl-user {LiveCluster.User}";
         var elsewhere = live.WithoutBroker();
         elsewhere.Variables["RAFTLOG_SASL_PASSWORD"] = LiveCluster.Password;
@@ -29,9 +29,9 @@ public class AdvisedCommandTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task What_a_failure_says_to_try_names_the_cluster_for_people_and_for_scripts()
+    public async Task A_suggested_command_names_the_cluster_in_text_and_script_output()
     {
-        var (missing, flags) = (Scene.Unique("missing"), $"-b {live.LoginServers} --sasl-user {LiveCluster.User}");
+        var (missing, flags) = (CliScenario.Unique("missing"), $"-b {live.LoginServers} --sasl-user {LiveCluster.User}");
         var elsewhere = live.WithoutBroker();
         elsewhere.Variables["RAFTLOG_SASL_PASSWORD"] = LiveCluster.Password;
 
@@ -47,7 +47,7 @@ public class AdvisedCommandTests(LiveCluster live)
     [Fact]
     public async Task A_target_that_is_missing_is_looked_for_in_its_own_cluster()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.DoAsync($"profile add second -b {live.LoginServers} --sasl-user {LiveCluster.User}");
 
         var outcome = await scene.RunAsync($"-b {live.LoginServers} topic copy orders payments --to-profile second");

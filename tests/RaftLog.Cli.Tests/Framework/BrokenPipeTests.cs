@@ -8,9 +8,9 @@ public class BrokenPipeTests(LiveCluster live)
     [InlineData("json")]
     [InlineData("jsonl")]
     [InlineData("yaml")]
-    public async Task All_changes_are_made_and_a_failure_is_told_though_nobody_reads(string format)
+    public async Task All_changes_are_made_and_a_failure_is_reported_though_nobody_reads(string format)
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
 
         var outcome = await scene.Shell.Start(["topic", "create", scene.Orders, scene.Payments, scene.Billing, "-o", format], Stream.Null, new BrokenPipe()).Ended;
@@ -23,7 +23,7 @@ public class BrokenPipeTests(LiveCluster live)
     [Fact]
     public async Task A_produce_that_fails_does_not_end_with_0()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
 
         var outcome = await scene.Shell.Start(["produce", scene.Payments, "-f", "%k:%v"], new MemoryStream("a:1\nbad"u8.ToArray()), new BrokenPipe()).Ended;

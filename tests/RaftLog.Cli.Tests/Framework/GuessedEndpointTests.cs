@@ -16,10 +16,10 @@ public class GuessedEndpointTests(LiveCluster live)
         var shell = Guessing(live.Administrator(), other);
 
         // Brokers that are slow to identify themselves count as unreachable, and the guessed endpoint is then trusted.
-        var refusal = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
+        var rejection = await shell.UntilAsync(Explain, static outcome => !outcome.Error.Contains("Cannot get the cluster id", StringComparison.Ordinal));
         var bundle = await shell.DoAsync("debug bundle --file b.zip");
 
-        refusal.Fails(ExitCode.UsageError, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
+        rejection.Fails(ExitCode.UsageError, $"{other.AdminUrl}/ belongs to another cluster", "--admin-url");
         Assert.Contains("belongs to another cluster", bundle.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("metrics.txt", FilesOf(shell));
         await shell.DoAsync($"{Explain} --admin-url {other.AdminUrl}");
@@ -37,7 +37,7 @@ public class GuessedEndpointTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task It_explains_while_the_port_for_clients_does_not_answer()
+    public async Task It_explains_while_the_port_for_clients_does_not_respond()
     {
         var shell = Guessing(live.Administrator(), live);
 

@@ -28,7 +28,7 @@ public class TlsTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task The_admin_endpoint_is_believed_by_the_same_rules()
+    public async Task The_admin_endpoint_is_trusted_by_the_same_rules()
     {
         using var files = new CertificateFolder();
         var options = new EmbeddedBrokerOptions { Alter = broker => broker.Admin.Tls.Certificate = files.Issue("broker", "broker.example") };

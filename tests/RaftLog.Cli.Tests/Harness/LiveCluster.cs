@@ -77,12 +77,12 @@ public sealed class LiveCluster : IAsyncLifetime
     }
 
     /// <summary>A shell for a user authorized for no operations.</summary>
-    internal Shell Stranger() => ShellAt(Cluster.BootstrapServers, AdminUrl);
+    internal Shell UnauthorizedUser() => ShellAt(Cluster.BootstrapServers, AdminUrl);
 
     /// <summary>A shell whose cluster does not run.</summary>
     internal Shell WithoutBroker() => ShellAt($"{_nobody.LocalEndPoint}", $"http://{_nobody.LocalEndPoint}");
 
-    private Shell ShellAt(string servers, string adminUrl) => new(_folder.CreateSubdirectory(Scene.Unique("shell")).FullName)
+    private Shell ShellAt(string servers, string adminUrl) => new(_folder.CreateSubdirectory(CliScenario.Unique("shell")).FullName)
     {
         Variables = { ["RAFTLOG_BOOTSTRAP_SERVERS"] = servers, ["RAFTLOG_ADMIN_URL"] = adminUrl },
     };

@@ -4,7 +4,7 @@ namespace RaftLog.Cli.Tests;
 internal sealed class RunningCommand
 {
     /// <summary>Only a command that hangs takes as long.</summary>
-    internal static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    internal static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(90);
 
     private readonly TaskCompletionSource _interrupt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Transcript _out;
@@ -19,7 +19,7 @@ internal sealed class RunningCommand
     internal Task<Outcome> Ended { get; }
 
     /// <summary>Waits until stdout or stderr has a text, and returns both.</summary>
-    internal async Task<string> SaysAsync(string text)
+    internal async Task<string> WaitForTextAsync(string text)
     {
         while (true)
         {
@@ -40,7 +40,7 @@ internal sealed class RunningCommand
 
     private async Task<Outcome> RunAsync(string[] words, CliEnvironment cliEnvironment)
     {
-        using var interrupt = new CancellationTokenSource(Patience);
+        using var interrupt = new CancellationTokenSource(WaitTimeout);
         var running = Task.Run(() => CliProgram.RunAsync(words, cliEnvironment, interrupt.Token));
         if (await Task.WhenAny(running, _interrupt.Task) != running) await interrupt.CancelAsync();
         return new Outcome(string.Join(' ', words), (ExitCode)await running, _out.ToArray(), _error.Text);

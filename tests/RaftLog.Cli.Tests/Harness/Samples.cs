@@ -2,19 +2,19 @@ using System.Text.Json;
 
 namespace RaftLog.Cli.Tests;
 
-/// <summary>What some examples and tests need beside a <see cref="Scene"/>.</summary>
+/// <summary>What some examples and tests need beside a <see cref="CliScenario"/>.</summary>
 internal static class Samples
 {
     internal static readonly string[] FreePorts = ["--port", "0", "--admin-port", "0"];
 
-    internal static async Task<IAsyncDisposable?> PaymentsAsync(Scene scene)
+    internal static async Task<IAsyncDisposable?> PaymentsAsync(CliScenario scene)
     {
         await scene.CreateAsync(scene.Payments, partitions: 3);
         return null;
     }
 
     /// <summary>A member of <c>billing</c> that is gone, and whose session goes on: one with an instance id does not leave.</summary>
-    internal static async Task<IAsyncDisposable?> WorkerAsync(Scene scene)
+    internal static async Task<IAsyncDisposable?> WorkerAsync(CliScenario scene)
     {
         var options = new ConsumerOptions<byte[], byte[]> { GroupId = scene.Billing, Topics = [scene.Orders], InstanceId = "worker-1", AckMode = AckMode.Manual };
         var consumer = scene.Live.Client.CreateConsumer(options);
@@ -23,20 +23,20 @@ internal static class Samples
         return null;
     }
 
-    internal static async Task<IAsyncDisposable?> StagingAsync(Scene scene)
+    internal static async Task<IAsyncDisposable?> StagingAsync(CliScenario scene)
     {
         await scene.Shell.DoAsync("profile add staging -b staging.example:9092");
         return null;
     }
 
-    internal static Task<IAsyncDisposable?> BrokerYamlAsync(Scene scene)
+    internal static Task<IAsyncDisposable?> BrokerYamlAsync(CliScenario scene)
     {
         scene.Shell.Write("broker.yaml", "node: { dataDir: ':memory:' }\nlisteners: [{ port: 0 }]\nadmin: { port: 0 }\nlogging: { level: none }\n");
         return Task.FromResult<IAsyncDisposable?>(null);
     }
 
     /// <summary>The data of a broker that has stopped, in <c>.raftlog/node-1</c>: <c>orders</c> has the records <c>one</c>, <c>two</c> and <c>three</c>, in a batch each.</summary>
-    internal static async Task<IAsyncDisposable?> DataAsync(Scene scene)
+    internal static async Task<IAsyncDisposable?> DataAsync(CliScenario scene)
     {
         var (dev, client) = await StartDevAsync(scene.Live, scene.Shell);
         foreach (var value in new[] { "one", "two", "three" }) await client.DoAsync($"produce {scene.Orders} -k key", value);
@@ -48,7 +48,7 @@ internal static class Samples
     internal static async Task<(RunningCommand Dev, Shell Client)> StartDevAsync(LiveCluster live, Shell shell, params string[] words)
     {
         var dev = shell.Start(["dev", "-o", "jsonl", .. FreePorts, .. words], Stream.Null);
-        var ready = JsonElement.Parse((await dev.SaysAsync("}\n")).Split('\n')[0]);
+        var ready = JsonElement.Parse((await dev.WaitForTextAsync("}\n")).Split('\n')[0]);
         var client = live.WithoutBroker();
         client.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = ready.GetProperty("bootstrapServers").GetString()!;
         client.Variables["RAFTLOG_ADMIN_URL"] = ready.GetProperty("consoleUrl").GetString()!;

@@ -33,7 +33,7 @@ internal sealed class Shell(string folder)
     internal async Task<Outcome> UntilAsync(string line, Func<Outcome, bool> isThere)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        var deadline = DateTime.UtcNow + RunningCommand.Patience;
+        var deadline = DateTime.UtcNow + RunningCommand.WaitTimeout;
         while (true)
         {
             var outcome = await RunAsync(line);

@@ -3,7 +3,7 @@ namespace RaftLog.Cli.Tests;
 /// <summary>How a verb differs from what <see cref="EveryVerbTests"/> expect of all. Most need no entry.</summary>
 internal sealed record VerbTraits
 {
-    private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScene.Traits)
+    private static readonly Dictionary<string, VerbTraits> ByVerb = new(Operating.OperatorScenario.Traits)
     {
         ["dev"] = new() { IsLocal = true, RunsUntilItSays = "Press Ctrl-C to stop.", More = Samples.FreePorts },
         ["broker run"] = new() { IsLocal = true, HasFormats = false, RunsUntilItSays = "RaftLog is ready", Prepare = Samples.BrokerYamlAsync },
@@ -44,8 +44,8 @@ internal sealed record VerbTraits
     /// <summary>Words that are added to each example: free ports, a shorter run.</summary>
     internal string[] More { get; init; } = [];
 
-    /// <summary>Makes what the examples need beside the <see cref="Scene"/>. What it returns is disposed after the example.</summary>
-    internal Func<Scene, Task<IAsyncDisposable?>>? Prepare { get; init; }
+    /// <summary>Makes what the examples need beside the <see cref="CliScenario"/>. What it returns is disposed after the example.</summary>
+    internal Func<CliScenario, Task<IAsyncDisposable?>>? Prepare { get; init; }
 
     /// <summary>Brokers of a cluster for each example, when it would disturb the shared one; 0 for the shared one.</summary>
     internal int OwnBrokers { get; init; }

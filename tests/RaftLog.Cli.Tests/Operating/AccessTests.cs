@@ -8,8 +8,8 @@ public class AccessTests(LiveCluster live)
     [Fact]
     public async Task A_user_reads_while_the_rules_of_a_consumer_exist()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        var alice = await OperatorScene.AliceAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var alice = await OperatorScenario.AliceAsync(scene);
         var read = scene.Own("bench consume orders");
 
         await scene.DoAsync("acl add --user alice --consumer --topic orders --group billing");
@@ -25,7 +25,7 @@ public class AccessTests(LiveCluster live)
     [Fact]
     public async Task A_list_has_what_applies_and_a_removal_takes_only_what_is_named()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.DoAsync("acl add --user alice --operation read --topic orders --prefixed");
         await scene.DoAsync("acl add --user alice --operation DESCRIBE_CONFIGS --topic orders.eu --deny --host 127.0.0.2 --yes");
 
@@ -39,7 +39,7 @@ public class AccessTests(LiveCluster live)
 
     [Fact]
     public async Task A_star_in_the_name_of_a_group_is_taken_with_a_hint() => Assert.Contains(
-        "The * in eu* is not a wildcard", (await new Scene(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
+        "The * in eu* is not a wildcard", (await new CliScenario(live).DoAsync("acl add --user alice --operation read --group eu* --dry-run")).Error, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("acl add --topic t --producer", "--user is missing")]
@@ -66,8 +66,8 @@ public class AccessTests(LiveCluster live)
     [Fact]
     public async Task A_password_is_changed_for_both_mechanisms_and_goes_with_its_user()
     {
-        var scene = new Scene(live);
-        var alice = await OperatorScene.AliceAsync(scene);
+        var scene = new CliScenario(live);
+        var alice = await OperatorScenario.AliceAsync(scene);
         scene.Shell.Write("new.txt", "größer\r\n", Encoding.Unicode);
 
         (await scene.RunAsync("user add alice", "other\n")).Fails(ExitCode.Conflict, "user passwd");
@@ -88,7 +88,7 @@ public class AccessTests(LiveCluster live)
     [InlineData("one\ntwo\n", true, "do not match")]
     public async Task No_user_is_made_with_a_password_that_nobody_meant(string input, bool isTerminal, string why)
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         scene.Shell.IsTerminal = isTerminal;
 
         (await scene.RunAsync("user add alice", input)).Fails(ExitCode.UsageError, why);
@@ -99,7 +99,7 @@ public class AccessTests(LiveCluster live)
     [Fact]
     public async Task Quotas_are_set_with_units_and_removed_one_by_one()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.DoAsync("quota set --user alice producer_byte_rate=1MiB request_percentage=12.5");
         await scene.DoAsync("quota set --user alice --default-client-id consumer_byte_rate=2048");
 

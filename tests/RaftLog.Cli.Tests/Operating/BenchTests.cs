@@ -13,7 +13,7 @@ public partial class BenchTests(LiveCluster live)
     [InlineData("roundtrip")]
     public async Task Every_record_is_counted_and_the_topic_is_gone_afterwards(string verb)
     {
-        var outcome = await new Scene(live).DoAsync($"bench {verb} -n 200 --size 100 --rate 5000 -p 2 -o json");
+        var outcome = await new CliScenario(live).DoAsync($"bench {verb} -n 200 --size 100 --rate 5000 -p 2 -o json");
 
         Assert.Equal((200, 20_000), (outcome.Item.GetProperty("records").GetInt32(), outcome.Item.GetProperty("sizeBytes").GetInt32()));
         var latencies = outcome.Item.GetProperty("latencies").EnumerateArray().Select(static row => row.GetProperty("latencyMs").GetDouble()).ToList();
@@ -26,7 +26,7 @@ public partial class BenchTests(LiveCluster live)
     public async Task The_topic_is_gone_after_an_interruption()
     {
         var command = live.Administrator().Start("bench roundtrip --rate 10 -p 1");
-        await command.SaysAsync("Writing");
+        await command.WaitForTextAsync("Writing");
 
         await AssertGoneAsync((await command.InterruptAsync()).Expect(ExitCode.Interrupted));
     }
@@ -51,7 +51,7 @@ public partial class BenchTests(LiveCluster live)
 
     private async Task AssertGoneAsync(Outcome outcome)
     {
-        await new Scene(live).SettleAsync();
+        await new CliScenario(live).SettleAsync();
         var topic = Assert.Single(TopicName().Matches(outcome.Error).Select(static match => match.Value).Distinct());
         Assert.False(await live.Client.Admin.ListTopicsAsync(Ct).AnyAsync(listing => listing.Name == topic, Ct));
     }

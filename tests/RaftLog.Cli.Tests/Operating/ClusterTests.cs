@@ -22,9 +22,9 @@ public class ClusterTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task What_cannot_be_done_safely_is_refused_with_the_next_step()
+    public async Task Unsafe_operations_are_rejected_with_the_next_step()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
 
         var removal = await scene.Shell.UntilAsync("cluster node remove 3 --yes", static outcome => !outcome.Error.Contains("raftlog cluster health", StringComparison.Ordinal));
         removal.Fails(ExitCode.Conflict, "raftlog cluster node drain 3");
@@ -37,10 +37,10 @@ public class ClusterTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_broker_is_not_drained_by_somebody_who_does_not_see_all_topics()
+    public async Task Draining_a_broker_requires_access_to_all_topics()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        var alice = await OperatorScene.AliceAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        var alice = await OperatorScenario.AliceAsync(scene);
         await scene.DoAsync("acl add --user alice --cluster --operation alter");
 
         var outcome = await alice.UntilAsync("cluster node drain 3 --dry-run", static outcome => outcome.ExitCode != ExitCode.Conflict);
@@ -53,46 +53,46 @@ public class ClusterTests(LiveCluster live)
     public async Task No_broker_is_drained_while_one_that_runs_does_not_say_what_it_holds()
     {
         await using var own = await LiveCluster.StartAsync(3);
-        var scene = new Scene(own);
+        var scene = new CliScenario(own);
         await scene.DoAsync("topic create orders -p 3 -r 1");
         var before = await ReplicasAsync(scene);
         own.Cluster[2].Faults.LoseNextAnswer("DescribeLogDirs", times: int.MaxValue);
 
         // An election is another reason to refuse, and is told first.
-        var refusal = await scene.Shell.UntilAsync(
+        var rejection = await scene.Shell.UntilAsync(
             "cluster node drain 3 --yes", static outcome => outcome.ExitCode != ExitCode.Conflict || outcome.Error.Contains("Broker 2 did not report", StringComparison.Ordinal));
 
-        refusal.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 did not report its replicas within 5 s.", "raftlog cluster health");
+        rejection.Fails(ExitCode.Conflict, "Nothing was changed.", "Broker 2 did not report its replicas within 5 s.", "raftlog cluster health");
         Assert.Equal(before, await ReplicasAsync(scene));
         await own.Cluster[2].Faults.HealAsync();
-        await OperatorScene.ChangeAsync(scene, "cluster node drain 3 --dry-run");
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 3 --dry-run");
     }
 
     [Fact]
     public async Task A_broker_leaves_and_no_record_is_lost()
     {
         await using var own = await LiveCluster.StartAsync(4);
-        var scene = await Scene.SetAsync(own, hasGroup: false);
-        await OperatorScene.ChangeAsync(scene, "cluster rebalance --yes");
+        var scene = await CliScenario.SetAsync(own, hasGroup: false);
+        await OperatorScenario.ChangeAsync(scene, "cluster rebalance --yes");
         var before = await ReplicasAsync(scene);
 
-        var preview = await OperatorScene.ChangeAsync(scene, "cluster node drain 4 --dry-run");
+        var preview = await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --dry-run");
         Assert.Contains("TOPIC PARTITION FROM TO COPY", preview.Rows);
         Assert.Equal(before, await ReplicasAsync(scene));
 
-        await OperatorScene.ChangeAsync(scene, "cluster node drain 4 --yes");
+        await OperatorScenario.ChangeAsync(scene, "cluster node drain 4 --yes");
         Assert.DoesNotContain('4', await ReplicasAsync(scene));
         await scene.Shell.UntilAsync("cluster raft", static raft => raft.Rows.Any(static row => row.StartsWith("4 observer", StringComparison.Ordinal)));
         await scene.Shell.UntilAsync("cluster node remove 4 --dry-run", static outcome => outcome.Error.Contains("The broker is running", StringComparison.Ordinal));
-        await OperatorScene.ChangeAsync(scene, "cluster node promote 4 --yes");
+        await OperatorScenario.ChangeAsync(scene, "cluster node promote 4 --yes");
 
-        await OperatorScene.StopAsync(scene, 4);
+        await OperatorScenario.StopAsync(scene, 4);
         Assert.Contains("warning: Broker 4 is down or unreachable.", (await scene.RunAsync("cluster health")).Expect(ExitCode.Failed).Lines);
         Assert.Equal(4, (await scene.RunAsync("debug ping -o json")).Fails(ExitCode.CannotConnect, "Broker 4").Items.Length);
         (await scene.RunAsync("cluster rebalance --yes")).Fails(ExitCode.Conflict, "Nothing was changed.");
         Assert.Contains("broker-4-configs.json The broker is down.", (await scene.DoAsync("debug bundle")).Rows);
 
-        var removal = await OperatorScene.ChangeAsync(scene, "cluster node remove 4 --yes -o json");
+        var removal = await OperatorScenario.ChangeAsync(scene, "cluster node remove 4 --yes -o json");
         Assert.Equal(3, removal.Items[0].GetProperty("vote").GetProperty("voters").GetInt32());
         await scene.DoAsync("cluster health --wait");
         Assert.Equal(["1", "2", "3"], (await scene.DoAsync("cluster nodes -q")).Lines);
@@ -102,13 +102,13 @@ public class ClusterTests(LiveCluster live)
     [Fact]
     public async Task A_topic_on_one_broker_gets_more_replicas_and_leaders_everywhere()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         var admin = live.Client.Admin;
         await admin.CreateTopicAsync(new(scene.Orders) { Partitions = 3, ReplicationFactor = 1 }, ct: Ct);
         await admin.ReassignPartitionsAsync(Enumerable.Range(0, 3).ToDictionary(p => new TopicPartition(scene.Orders, p), static IReadOnlyList<int> (_) => [1]), Ct);
         await scene.SettleAsync();
 
-        await OperatorScene.ChangeAsync(scene, "cluster rebalance --topic orders --replicas 3 --yes");
+        await OperatorScenario.ChangeAsync(scene, "cluster rebalance --topic orders --replicas 3 --yes");
 
         var partitions = (await admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions;
         Assert.Equal([(1, 3), (2, 3), (3, 3)], partitions.Select(static p => (p.Replicas[0], p.Replicas.Count)).Order());
@@ -119,8 +119,8 @@ public class ClusterTests(LiveCluster live)
     public async Task A_move_that_waits_is_listed_and_cancelled()
     {
         await using var own = await LiveCluster.StartAsync(3);
-        var scene = new Scene(own);
-        await OperatorScene.StopAsync(scene, 3);
+        var scene = new CliScenario(own);
+        await OperatorScenario.StopAsync(scene, 3);
         await own.Client.Admin.CreateTopicAsync(new(scene.Orders) { Partitions = 1, ReplicationFactor = 1 }, ct: Ct);
         await own.Client.Admin.ReassignPartitionsAsync(new Dictionary<TopicPartition, IReadOnlyList<int>> { [new(scene.Orders, 0)] = [3] }, Ct);
 
@@ -135,7 +135,7 @@ public class ClusterTests(LiveCluster live)
     public async Task A_feature_is_raised_to_its_highest_level_and_not_by_a_dry_run()
     {
         await using var own = await LiveCluster.StartAsync(1);
-        var scene = new Scene(own);
+        var scene = new CliScenario(own);
         await own.Cluster[1].Server!.Member.Metadata.DecideAsync(static machine => machine.DecideUpdateFeatures([new FeatureUpdate("transaction.version", 0)], false), Ct);
 
         await scene.DoAsync("cluster features upgrade transaction.version --dry-run");
@@ -145,6 +145,6 @@ public class ClusterTests(LiveCluster live)
         Assert.Contains("transaction.version 2 0 2", (await scene.DoAsync("cluster features list")).Rows);
     }
 
-    private static async Task<string> ReplicasAsync(Scene scene) => string.Join(
+    private static async Task<string> ReplicasAsync(CliScenario scene) => string.Join(
         ' ', (await scene.Live.Client.Admin.DescribeTopicAsync(scene.Orders, Ct)).Partitions.Select(static partition => string.Join(',', partition.Replicas)));
 }

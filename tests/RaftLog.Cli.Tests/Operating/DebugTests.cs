@@ -20,7 +20,7 @@ public class DebugTests(LiveCluster live)
     [Fact]
     public async Task A_bundle_has_the_state_and_what_is_missing_and_neither_records_nor_secrets()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         var nobody = live.WithoutBroker().Variables["RAFTLOG_ADMIN_URL"];
 
         await scene.DoAsync($"debug bundle --file b.zip --endpoint {live.AdminUrl} --endpoint {nobody}");
@@ -38,7 +38,7 @@ public class DebugTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task An_endpoint_that_is_named_makes_a_bundle_though_Kafkas_port_does_not_answer()
+    public async Task An_endpoint_that_is_named_makes_a_bundle_though_Kafkas_port_does_not_respond()
     {
         var shell = live.Administrator();
         shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = live.WithoutBroker().Variables["RAFTLOG_BOOTSTRAP_SERVERS"];

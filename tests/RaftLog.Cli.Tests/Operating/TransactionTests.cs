@@ -11,8 +11,8 @@ public class TransactionTests(LiveCluster live)
     [Fact]
     public async Task An_open_transaction_is_found_by_its_topic_and_aborted_by_its_id()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
 
         var open = Assert.Single((await scene.DoAsync("txn list --topic orders -o json")).Items);
         Assert.Equal((scene.Payments, "Ongoing", 2), (open.GetProperty("transactionalId").GetString(), open.GetProperty("state").GetString(), open.GetProperty("startOffset").GetInt32()));
@@ -31,14 +31,14 @@ public class TransactionTests(LiveCluster live)
     [Slow(SlowBecause.RealTime)]
     public async Task A_copy_is_refused_while_an_open_transaction_hides_a_part_of_its_range()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.CreateAsync(scene.Payments, partitions: 3);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
         await scene.DoAsync("produce orders -p 0", "behind it");
 
         var refusals = await Task.WhenAll(scene.RunAsync("topic copy orders payments"), scene.RunAsync("topic copy orders payments --dry-run"));
 
-        Assert.All(refusals, refusal => refusal.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("consumers of orders/0 at offset 2."), scene.Own("raftlog txn list --topic orders")));
+        Assert.All(refusals, rejection => rejection.Fails(ExitCode.Conflict, "Nothing was copied.", scene.Own("consumers of orders/0 at offset 2."), scene.Own("raftlog txn list --topic orders")));
         Assert.Empty((await scene.DoAsync("consume payments --until end")).Out);
         Assert.StartsWith("Wrote 6 records", (await scene.DoAsync("topic copy orders payments --until @2")).Out, StringComparison.Ordinal);
         Assert.StartsWith("Wrote 0 records", (await scene.DoAsync("topic copy orders payments --from end")).Out, StringComparison.Ordinal);
@@ -50,8 +50,8 @@ public class TransactionTests(LiveCluster live)
     [Fact]
     public async Task Consume_says_when_it_has_ended_at_an_open_transaction()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
 
         var committed = await scene.DoAsync("consume orders --until end");
 
@@ -64,9 +64,9 @@ public class TransactionTests(LiveCluster live)
     [Fact]
     public async Task One_that_no_coordinator_admits_to_hangs_only_after_a_silence()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
-        var alice = await OperatorScene.AliceAsync(scene);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
+        var alice = await OperatorScenario.AliceAsync(scene);
         await scene.DoAsync("acl add --user alice --operation read --topic orders");
         await scene.DoAsync("acl add --user alice --operation alter --cluster");
 
@@ -82,20 +82,20 @@ public class TransactionTests(LiveCluster live)
     public async Task One_whose_coordinator_has_no_leader_is_not_taken_for_lost()
     {
         await using var own = await LiveCluster.StartAsync(3);
-        var scene = await Scene.SetAsync(own, hasGroup: false);
-        await using var producer = await OperatorScene.OpenTransactionAsync(scene);
+        var scene = await CliScenario.SetAsync(own, hasGroup: false);
+        await using var producer = await OperatorScenario.OpenTransactionAsync(scene);
         await CoordinateOnlyAtAsync(scene, 3);
-        await OperatorScene.StopAsync(scene, 3);
+        await OperatorScenario.StopAsync(scene, 3);
 
-        var refusal = await scene.RunAsync("txn abort --hanging-in orders --silent-for 1ms --yes");
+        var rejection = await scene.RunAsync("txn abort --hanging-in orders --silent-for 1ms --yes");
 
         await own.Cluster[3].StartAgainAsync(Ct);
-        refusal.Fails(ExitCode.Conflict, "Nothing was aborted.", "A partition of __transaction_state has no leader", "raftlog cluster health");
+        rejection.Fails(ExitCode.Conflict, "Nothing was aborted.", "A partition of __transaction_state has no leader", "raftlog cluster health");
         await scene.Shell.UntilAsync(scene.Own("txn list --topic orders"), static outcome => outcome.Out.Contains(" Ongoing ", StringComparison.Ordinal));
     }
 
     /// <summary>Leaves the partition that coordinates <c>payments</c> one replica.</summary>
-    private static async Task CoordinateOnlyAtAsync(Scene scene, int broker)
+    private static async Task CoordinateOnlyAtAsync(CliScenario scene, int broker)
     {
         var admin = scene.Live.Client.Admin;
         var partitions = (await admin.DescribeTopicAsync(TopicNames.TransactionState, Ct)).Partitions.Count;
@@ -104,6 +104,6 @@ public class TransactionTests(LiveCluster live)
         await Waiting.UntilAsync(async () => (await admin.ListReassignmentsAsync(Ct)).Count == 0);
     }
 
-    private static Task<Outcome> NothingIsOpenAsync(Scene scene) =>
+    private static Task<Outcome> NothingIsOpenAsync(CliScenario scene) =>
         scene.Shell.UntilAsync(scene.Own("txn list --topic orders -o json"), static outcome => outcome.Expect(ExitCode.Success).Items.Length == 0);
 }

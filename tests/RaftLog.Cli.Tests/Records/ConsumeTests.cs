@@ -6,8 +6,8 @@ public class ConsumeTests(LiveCluster live)
     [Fact]
     public async Task It_reads_from_a_place_to_a_place()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
-        string At(int hour) => DisplayFormat.Time(Scene.Dawn.AddHours(hour));
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
+        string At(int hour) => DisplayFormat.Time(CliScenario.Dawn.AddHours(hour));
 
         Assert.Equal("012345", await OrdersAsync("--until end"));
         Assert.Equal("345", await OrdersAsync("--from -1 --until end"));
@@ -30,18 +30,18 @@ public class ConsumeTests(LiveCluster live)
     [InlineData("-g a --until end", "cannot be combined with --group")]
     [InlineData("-g a --grep b", "would commit records that were not printed")]
     [InlineData("-g a --from @3", "raftlog group seek")]
-    public async Task What_could_mean_two_things_is_refused(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.UsageError, reason);
+    public async Task Ambiguous_input_is_rejected(string words, string reason) => (await live.WithoutBroker().RunAsync($"consume a {words}")).Fails(ExitCode.UsageError, reason);
 
     [Fact]
     public async Task It_follows_several_topics_and_its_json_is_whole_after_an_interrupt()
     {
-        var scene = await Scene.SetAsync(live, hasGroup: false);
+        var scene = await CliScenario.SetAsync(live, hasGroup: false);
         await scene.CreateAsync(scene.Payments);
         var consume = scene.Shell.Start(scene.Own("consume orders payments -p 0 -o json"));
-        await consume.SaysAsync("order 3");
+        await consume.WaitForTextAsync("order 3");
 
         await scene.DoAsync("produce payments", "later");
-        await consume.SaysAsync("later");
+        await consume.WaitForTextAsync("later");
 
         var outcome = (await consume.InterruptAsync()).Expect(ExitCode.Interrupted);
         Assert.Equal(["order 0", "order 3", "later"], outcome.Items.Select(static record => record.GetProperty("value").GetString()));
@@ -50,7 +50,7 @@ public class ConsumeTests(LiveCluster live)
     [Fact]
     public async Task A_terminal_gets_no_orders_from_a_record_and_a_pipe_gets_its_bytes()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
         await scene.DoAsync("produce payments -f raw", "a\e]0;title\a\nb");
 
@@ -63,7 +63,7 @@ public class ConsumeTests(LiveCluster live)
     [Fact]
     public async Task A_dry_run_of_a_group_behind_retention_shows_what_is_left()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
         await scene.DoAsync("topic trim orders --before end --yes");
         await scene.DoAsync("produce orders", "left");
 
@@ -73,7 +73,7 @@ public class ConsumeTests(LiveCluster live)
     [Fact]
     public async Task A_group_commits_exactly_what_was_printed()
     {
-        var scene = await Scene.SetAsync(live);
+        var scene = await CliScenario.SetAsync(live);
 
         var broken = await scene.Shell.Start(["consume", scene.Orders, "-g", scene.Billing], Stream.Null, new BrokenPipe()).Ended;
         var preview = await scene.DoAsync("consume orders -g billing -n 3 --dry-run");

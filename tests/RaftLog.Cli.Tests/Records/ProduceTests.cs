@@ -41,7 +41,7 @@ public class ProduceTests(LiveCluster live)
         var scene = await EmptyAsync();
         byte[] bytes = [0xFF, 0xFE, 0, (byte)'\r', (byte)'\n', 0x1B];
         (await scene.Shell.RunAsync(["produce", scene.Payments, "-f", "raw"], bytes)).Expect(ExitCode.Success);
-        var time = $"{Scene.Dawn:yyyy-MM-dd}T01:00+01:00";
+        var time = $"{CliScenario.Dawn:yyyy-MM-dd}T01:00+01:00";
         await scene.DoAsync("produce payments -f json", $$"""{"key": "", "value": {"a": [1.0]}, "timestamp": "{{time}}", "headers": [{"key": "h", "valueBase64": "/w=="}]}""");
         await scene.DoAsync("produce payments -f %k", "gone");
         await scene.CreateAsync(scene.Orders);
@@ -50,7 +50,7 @@ public class ProduceTests(LiveCluster live)
         await scene.DoAsync("produce orders -f json", first);
 
         Assert.Equal(first.Replace(scene.Payments, scene.Orders, StringComparison.Ordinal), (await scene.DoAsync("consume orders --until end -o jsonl")).Out);
-        Assert.Contains($$"""{{DisplayFormat.Time(Scene.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""", first, StringComparison.Ordinal);
+        Assert.Contains($$"""{{DisplayFormat.Time(CliScenario.Dawn)}}","key":"","value":"{\"a\": [1.0]}","headers":[{"key":"h","valueBase64":"/w=="}]""", first, StringComparison.Ordinal);
         Assert.Contains("""key":"gone","value":null""", first, StringComparison.Ordinal);
         Assert.Equal(bytes, (await scene.DoAsync("consume orders -n 1 -f %v")).Bytes);
     }
@@ -70,7 +70,7 @@ public class ProduceTests(LiveCluster live)
         (await live.Administrator().RunAsync(["produce", "anywhere", "-f", format, "--dry-run"], Encoding.UTF8.GetBytes($"\n{line}"))).Fails(ExitCode.Failed, "Line 2 of the input", reason);
 
     [Fact]
-    public async Task What_was_written_before_a_failure_is_told()
+    public async Task Records_written_before_a_failure_are_reported()
     {
         var scene = await EmptyAsync();
 
@@ -84,9 +84,9 @@ public class ProduceTests(LiveCluster live)
     }
 
     [Fact]
-    public async Task A_line_that_the_broker_refuses_is_told_before_a_later_one_that_is_no_record()
+    public async Task A_line_that_the_broker_refuses_is_reported_before_a_later_one_that_is_no_record()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.DoAsync("topic create payments -p 2 -c cleanup.policy=compact");
         const string Sound = """{"key": "k", "value": 1, "partition": 0}""", Keyless = """{"value": 1, "partition": 1}""";
 
@@ -101,11 +101,11 @@ public class ProduceTests(LiveCluster live)
     [InlineData("-", "Line 1 was not acknowledged. No later lines were sent.")]
     [InlineData("+-+", "Line 2 was not acknowledged. All other lines up to line 3 were written.")]
     [InlineData("-+- -+", "Lines 1, 3-5 were not acknowledged. All other lines up to line 6 were written.")]
-    public void People_are_told_which_lines_to_repeat(string answers, string sentence)
+    public void Text_output_lists_the_lines_to_retry(string responses, string sentence)
     {
         var ledger = new LineAckTracker();
 
-        foreach (var (index, answer) in answers.Index().Where(static line => line.Item != ' ')) ledger.Record(index + 1, isAcknowledged: answer == '+');
+        foreach (var (index, response) in responses.Index().Where(static line => line.Item != ' ')) ledger.Record(index + 1, isAcknowledged: response == '+');
 
         Assert.Equal(sentence, ledger.Summary);
     }
@@ -119,9 +119,9 @@ public class ProduceTests(LiveCluster live)
         await scene.DoAsync("produce orders -f %p:%v --dry-run", "0:a\n5:b");
     }
 
-    private async Task<Scene> EmptyAsync()
+    private async Task<CliScenario> EmptyAsync()
     {
-        var scene = new Scene(live);
+        var scene = new CliScenario(live);
         await scene.CreateAsync(scene.Payments);
         return scene;
     }
@@ -131,7 +131,7 @@ public class ProduceTests(LiveCluster live)
     public async Task A_timeout_shows_the_error_that_was_being_retried()
     {
         await using var full = await LiveCluster.StartAsync(1);
-        var scene = new Scene(full);
+        var scene = new CliScenario(full);
         await scene.DoAsync("topic create payments");
         await full.Cluster[1].Faults.FillDiskAsync();
 

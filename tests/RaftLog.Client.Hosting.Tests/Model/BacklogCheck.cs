@@ -9,7 +9,7 @@ internal static class BacklogCheck
     /// <summary>A partition may also be left behind because its broker had an error for it alone. That does not repeat.</summary>
     private const int Attempts = 3;
 
-    internal static async Task RunAsync(Scene scene, bool usesReader, CancellationToken stop)
+    internal static async Task RunAsync(ModelRunState scene, bool usesReader, CancellationToken stop)
     {
         var online = await scene.Cluster.FindBacklogAsync(stop);
         await using var client = scene.NewClient("backlog");
@@ -46,7 +46,7 @@ internal static class BacklogCheck
                 Partitions = [.. Enumerable.Range(0, ModelCluster.BacklogPartitions).Select(static p => new TopicPartition(ModelCluster.BacklogTopic, p))],
                 AckMode = AckMode.Manual,
                 FetchBytesMax = 1,
-                FetchWaitMax = Scene.FetchWait,
+                FetchWaitMax = ModelRunState.FetchWait,
             });
             await foreach (var record in consumer.ReadAsync(stop)) yield return record.Partition;
         }

@@ -4,7 +4,7 @@ using RaftLog.Client.Consuming.Classic;
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>A program that uses a <see cref="Consumer{TKey,TValue}"/> as the client's README describes, and continues after documented exceptions.</summary>
-internal sealed class ConsumerMember(Scene scene, string name) : Member(scene, name)
+internal sealed class ConsumerMember(ModelRunState scene, string name) : Member(scene, name)
 {
     private const int BackgroundTicks = 6;
 
@@ -57,7 +57,7 @@ internal sealed class ConsumerMember(Scene scene, string name) : Member(scene, n
         CommitInterval = TimeSpan.FromMilliseconds(Workload.CommitIntervalMs),
         SessionTimeout = ModelCluster.SessionTimeout,
         ProcessingTimeMax = TimeSpan.FromHours(1),
-        FetchWaitMax = Scene.FetchWait,
+        FetchWaitMax = ModelRunState.FetchWait,
         FetchBytesMax = Workload.FetchBytes,
         AlterGroup = group => Workload.Protocol switch
         {
@@ -100,7 +100,7 @@ internal sealed class ConsumerMember(Scene scene, string name) : Member(scene, n
         }
         catch (RecordFormatException e)
         {
-            Scene.PoisonOf(e).IsProcessed = true;
+            ModelRunState.PoisonOf(e).IsProcessed = true;
             Scene.History.Note(Name, $"skips {e.Partition.Partition}/{e.Offset}");
             await consumer.SeekAsync(Scene.Input, Position.AtOffsets(new Dictionary<int, long> { [e.Partition.Partition] = e.Offset + 1 }), stop);
         }
@@ -150,7 +150,7 @@ internal sealed class ConsumerMember(Scene scene, string name) : Member(scene, n
     private async Task TransformAsync(RaftLogClient client, ConsumedBatch<string, Item> batch, CancellationToken stop)
     {
         _transactional ??= client.CreateProducer<string, string>(
-            new() { TransactionalId = $"{Scene.Group}-{Name}", TransactionTimeout = Scene.TransactionTimeout });
+            new() { TransactionalId = $"{Scene.Group}-{Name}", TransactionTimeout = ModelRunState.TransactionTimeout });
         try
         {
             await using var transaction = await _transactional.BeginTransactionAsync(stop);

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>An application whose handler writes one output record for each input record.</summary>
-internal sealed class HostedMember(Scene scene, string name) : Member(scene, name)
+internal sealed class HostedMember(ModelRunState scene, string name) : Member(scene, name)
 {
     internal override void PrepareCrash()
     {
@@ -24,7 +24,7 @@ internal sealed class HostedMember(Scene scene, string name) : Member(scene, nam
         });
         raftLog.AddProducer<string, string>(o => o.DeliveryTimeout = TimeSpan.FromMilliseconds(Scene.Workload.DeliveryTimeoutMs));
         if (Scene.Workload.Style == MemberStyle.Hosted) raftLog.AddHandler<Handler, string, Item>(Configure);
-        else raftLog.AddExactlyOnceHandler<Handler, string, Item>(Configure, new() { TransactionTimeout = Scene.TransactionTimeout });
+        else raftLog.AddExactlyOnceHandler<Handler, string, Item>(Configure, new() { TransactionTimeout = ModelRunState.TransactionTimeout });
 
         var host = builder.Build();
         await using ((IAsyncDisposable)host)

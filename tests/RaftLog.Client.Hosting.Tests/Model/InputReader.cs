@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>Reads the input topic with <see cref="Reader{TKey,TValue}.ResumeAsync"/>, and resumes after exceptions until the topic is recreated.</summary>
-internal sealed class InputReader(Scene scene, Operation.Read read)
+internal sealed class InputReader(ModelRunState scene, Operation.Read read)
 {
     private readonly int _epoch = scene.Ledger.Epoch;
     private readonly int _partitions = scene.Partitions;
@@ -25,7 +25,7 @@ internal sealed class InputReader(Scene scene, Operation.Read read)
         await using var reader = client.CreateReader<string, Item>(scene.Input, new()
         {
             ValueDeserializer = new ItemDeserializer(scene.Ledger, ItemDeserializer.Reject),
-            FetchWaitMax = Scene.FetchWait,
+            FetchWaitMax = ModelRunState.FetchWait,
             FetchBytesMax = scene.Workload.FetchBytes,
         });
         var offsets = new Dictionary<int, long>();
@@ -38,7 +38,7 @@ internal sealed class InputReader(Scene scene, Operation.Read read)
             }
             catch (RecordFormatException e)
             {
-                Take(new Entry(Scene.PoisonOf(e), e.Partition.Partition, e.Offset));
+                Take(new Entry(ModelRunState.PoisonOf(e), e.Partition.Partition, e.Offset));
                 offsets[e.Partition.Partition] = e.Offset + 1;
             }
             catch (RaftLogException e)

@@ -1,11 +1,11 @@
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>A member of the run's group, with a client of its own.</summary>
-internal abstract class Member(Scene scene, string name)
+internal abstract class Member(ModelRunState scene, string name)
 {
     private const int SlowTicks = 8;
 
-    protected Scene Scene => scene;
+    protected ModelRunState Scene => scene;
 
     protected string Name => name;
 

@@ -15,7 +15,7 @@ internal sealed class ModelRun : IDisposable
     private static readonly string[] CoordinatorApis = ["ConsumerGroupHeartbeat", "Heartbeat", "JoinGroup", "SyncGroup", "OffsetFetch", "OffsetCommit"];
 
     private readonly Plan _plan;
-    private readonly Scene _scene;
+    private readonly ModelRunState _scene;
     private readonly Observer _observer;
     private readonly CancellationTokenSource _stop = new();
     private readonly Dictionary<string, (Member Member, CancellationTokenSource Stop, Task Running)> _members = [];
@@ -32,7 +32,7 @@ internal sealed class ModelRun : IDisposable
 
     private ModelRun(ModelCluster cluster, Plan plan)
     {
-        (_plan, _scene) = (plan, new Scene(cluster, plan.Workload));
+        (_plan, _scene) = (plan, new ModelRunState(cluster, plan.Workload));
         _observer = new Observer(_scene);
         _senders = [.. Enumerable.Range(0, Plan.Producers + 1).Select(i => new Sender(_scene, Plan.ProducerName(i)))];
     }

@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Hosting.Tests.Model;
 
 /// <summary>Looks at the cluster with a client that is never cut off: at committed offsets, the group, and whole topics.</summary>
-internal sealed class Observer(Scene scene)
+internal sealed class Observer(ModelRunState scene)
 {
     private const int PollTicks = 5;
 
@@ -63,7 +63,7 @@ internal sealed class Observer(Scene scene)
     internal async Task<List<Entry>?> TryReadAsync(string topic, CancellationToken ct)
     {
         var options = new ReaderOptions<string, Item>
-        { ValueDeserializer = new ItemDeserializer(scene.Ledger, static _ => { }), FetchWaitMax = Scene.FetchWait };
+        { ValueDeserializer = new ItemDeserializer(scene.Ledger, static _ => { }), FetchWaitMax = ModelRunState.FetchWait };
         await using var reader = Client.CreateReader(topic, options);
         try
         {

@@ -6,13 +6,13 @@ internal sealed class Sender : IAsyncDisposable
     private const int MemoryBytes = 8 << 10;
     private const int BatchBytes = 700;
 
-    private readonly Scene _scene;
+    private readonly ModelRunState _scene;
     private readonly string _name;
     private readonly RaftLogClient _client;
     private readonly Producer<string, string> _producer;
     private readonly List<Delivery> _admitted = [];
 
-    internal Sender(Scene scene, string name)
+    internal Sender(ModelRunState scene, string name)
     {
         (_scene, _name) = (scene, name);
         _client = scene.NewClient(name, static o => o.MemoryBytesMax = MemoryBytes);

@@ -12,7 +12,7 @@ public class AccessAdminTests
     [Theory]
     [InlineData(SaslMechanism.ScramSha256)]
     [InlineData(SaslMechanism.ScramSha512)]
-    public async Task A_new_user_logs_in_and_may_do_what_rules_allow_while_they_exist(SaslMechanism mechanism)
+    public async Task A_new_user_authenticates_and_is_authorized_while_its_ACLs_exist(SaslMechanism mechanism)
     {
         await using var broker = await StartAsync();
         await using var admin = Connect(broker, "admin", "first-secret", mechanism);
@@ -28,8 +28,8 @@ public class AccessAdminTests
 
         Assert.Equal([create, describe], applying);
         Assert.Equal([describe], await admin.Admin.ListAclsAsync(ct: Ct).ToListAsync(Ct));
-        var refusal = await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct));
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, refusal.ErrorCode);
+        var rejection = await Assert.ThrowsAsync<RaftLogException>(() => anna.Admin.CreateTopicAsync(new("shop.returns"), ct: Ct));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, rejection.ErrorCode);
     }
 
     [Fact]

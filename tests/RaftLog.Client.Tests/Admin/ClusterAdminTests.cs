@@ -19,7 +19,7 @@ public abstract class ClusterAdminTests(BrokerUnderTest broker)
         var quorum = await client.Admin.DescribeQuorumAsync(Ct);
 
         var only = Assert.Single(cluster.Brokers);
-        Assert.Equal((client.ClusterId, broker.Door.Address, false), (cluster.ClusterId, $"{only.Host}:{only.Port}", only.IsFenced));
+        Assert.Equal((client.ClusterId, broker.Proxy.Address, false), (cluster.ClusterId, $"{only.Host}:{only.Port}", only.IsFenced));
         Assert.Equal((only.Id, only.Id), (cluster.Controller, quorum.Leader));
         var voter = Assert.Single(quorum.Voters);
         Assert.InRange(quorum.HighWatermark, 1, voter.LogEndOffset);

@@ -54,7 +54,7 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_member_is_removed_and_a_stranger_is_named()
+    public async Task A_member_is_removed_and_an_unknown_member_is_reported()
     {
         await using var client = broker.Connect();
         var (topic, group) = (await CreateTopicAsync(client), BrokerUnderTest.NewTopic());
@@ -70,21 +70,21 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_group_that_is_made_while_somebody_looks_for_it_is_found()
+    public async Task A_group_created_during_a_lookup_is_found()
     {
         await using var client = broker.Connect();
         await using var others = broker.Connect(); // their answers do not wait behind one that is held
         var (topic, group) = (await CreateTopicAsync(others), BrokerUnderTest.NewTopic());
         await client.Admin.ListGroupOffsetsAsync(group, Ct); // waits for the coordinator
-        var before = broker.Door.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe);
-        broker.Door.Plan(ApiKey.ConsumerGroupDescribe, Fault.HoldAnswer);
+        var before = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe);
+        broker.Proxy.Plan(ApiKey.ConsumerGroupDescribe, Fault.HoldAnswer);
 
         var describing = client.Admin.DescribeGroupAsync(group, Ct);
-        while (broker.Door.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe) == before) await Task.Yield();
+        while (broker.Proxy.Requests.GetValueOrDefault(ApiKey.ConsumerGroupDescribe) == before) await Task.Yield();
         await using var member = others.CreateConsumer<string, string>(new() { GroupId = group, Topics = [topic] });
         await using var reading = new Background(async ct => await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await member.ReadAsync(ct).FirstAsync(ct)));
         while (member.Partitions.Count == 0) await Task.Yield();
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         Assert.Single((await describing).Members);
     }
@@ -113,8 +113,8 @@ public abstract class GroupAdminTests(BrokerUnderTest broker)
         JoinGroupResponse joined;
         do
         {
-            using var answer = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(client.Calls, join, TimeSpan.FromMinutes(1), Ct);
-            joined = answer.Body;
+            using var response = await coordinator.RequestAsync<JoinGroupRequest, JoinGroupResponse>(client.Calls, join, TimeSpan.FromMinutes(1), Ct);
+            joined = response.Body;
             join.MemberId = joined.MemberId;
         }
         while (joined.ErrorCode != ErrorCode.None);

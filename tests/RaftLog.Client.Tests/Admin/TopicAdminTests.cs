@@ -29,12 +29,12 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_change_whose_answer_was_lost_is_no_error_when_it_is_found_done()
+    public async Task A_change_whose_response_was_lost_is_not_an_error_when_it_is_found_done()
     {
         await using var client = broker.Connect();
         var topic = new NewTopic(BrokerUnderTest.NewTopic()) { Partitions = 1 };
-        broker.Door.Plan(ApiKey.CreateTopics, Fault.CutBeforeAnswer);
-        broker.Door.Plan(ApiKey.DeleteTopics, Fault.CutBeforeAnswer);
+        broker.Proxy.Plan(ApiKey.CreateTopics, Fault.CutBeforeAnswer);
+        broker.Proxy.Plan(ApiKey.DeleteTopics, Fault.CutBeforeAnswer);
 
         await client.Admin.CreateTopicAsync(topic, ct: Ct);
         await client.Admin.DeleteTopicAsync(topic.Name, Ct);
@@ -43,13 +43,13 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_topic_of_somebody_else_is_not_taken_for_the_work_of_a_lost_request()
+    public async Task A_topic_created_by_another_client_is_not_attributed_to_a_lost_request()
     {
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 3 }, ct: Ct);
-        broker.Door.Plan(ApiKey.CreateTopics, Fault.CutBeforeRequest);
-        broker.Door.Plan(ApiKey.CreatePartitions, Fault.CutBeforeRequest);
+        broker.Proxy.Plan(ApiKey.CreateTopics, Fault.CutBeforeRequest);
+        broker.Proxy.Plan(ApiKey.CreatePartitions, Fault.CutBeforeRequest);
 
         var create = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct));
         var grow = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.CreatePartitionsAsync(topic, 2, Ct));
@@ -68,28 +68,28 @@ public abstract class TopicAdminTests(BrokerUnderTest broker)
 
         var offsets = await FailureOfAsync(ApiKey.ListOffsets, () => client.Admin.ListOffsetsAsync(topic, Position.End, Ct));
         var deletion = await FailureOfAsync(ApiKey.DeleteTopics, () => client.Admin.DeleteTopicAsync(topic, Ct));
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         Assert.Equal((ErrorCode.RequestTimedOut, ErrorCode.RequestTimedOut), (offsets.ErrorCode, deletion.ErrorCode));
 
         async Task<RaftLogException> FailureOfAsync(ApiKey unanswered, Func<Task> begin)
         {
-            var before = broker.Door.Requests.GetValueOrDefault(unanswered);
-            broker.Door.Plan(unanswered, Fault.HoldAnswer);
+            var before = broker.Proxy.Requests.GetValueOrDefault(unanswered);
+            broker.Proxy.Plan(unanswered, Fault.HoldAnswer);
             var call = begin();
-            await clock.AdvanceUntilAsync(ClockSteps.Small, () => broker.Door.Requests.GetValueOrDefault(unanswered) > before);
+            await clock.AdvanceUntilAsync(ClockSteps.Small, () => broker.Proxy.Requests.GetValueOrDefault(unanswered) > before);
             await clock.AdvanceUntilAsync(client.Options.CallTimeout, () => call.IsCompleted);
             return await Assert.ThrowsAsync<RaftLogException>(() => call);
         }
     }
 
     [Fact]
-    public async Task A_topic_is_described_although_the_first_broker_has_not_heard_of_it()
+    public async Task A_topic_is_described_although_the_first_broker_does_not_know_it()
     {
         await using var client = broker.Connect(static o => o.TimeProvider = new StoppedClock());
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 2 }, ct: Ct);
-        broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
 
         var description = await client.Admin.DescribeTopicAsync(topic, Ct);
 

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Admin;
 
-public abstract class TransactionAdminTests(BrokerUnderTest broker) : TransactionScene(broker, isV2: true)
+public abstract class TransactionAdminTests(BrokerUnderTest broker) : TransactionTestBase(broker, isV2: true)
 {
     [Fact]
     public async Task A_fenced_producers_transaction_is_aborted_and_cannot_commit()

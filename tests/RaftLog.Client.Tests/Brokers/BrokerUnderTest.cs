@@ -1,7 +1,7 @@
 namespace RaftLog.Client.Tests.Brokers;
 
 /// <summary>
-/// A broker that a collection of tests shares, behind a <see cref="FaultyDoor"/>. The same tests run against RaftLog's and against Apache Kafka. Those of one
+/// A broker that a collection of tests shares, behind a <see cref="FaultProxy"/>. The same tests run against RaftLog's and against Apache Kafka. Those of one
 /// broker take turns: a fault that one plans would hit another's requests.
 /// </summary>
 public abstract class BrokerUnderTest : IAsyncLifetime
@@ -17,7 +17,7 @@ public abstract class BrokerUnderTest : IAsyncLifetime
         ["group.consumer.heartbeat.interval.ms"] = "200",
     };
 
-    internal FaultyDoor Door { get; } = new();
+    internal FaultProxy Proxy { get; } = new();
 
     /// <summary>Why its tests cannot run here; null when they can.</summary>
     internal virtual string? SkipReason => null;
@@ -26,7 +26,7 @@ public abstract class BrokerUnderTest : IAsyncLifetime
     internal RaftLogClient Connect(Action<RaftLogClientOptions>? alter = null)
     {
         Assert.SkipWhen(SkipReason is not null, SkipReason ?? "");
-        var options = new RaftLogClientOptions { BootstrapServers = Door.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) };
+        var options = new RaftLogClientOptions { BootstrapServers = Proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) };
         alter?.Invoke(options);
         return new RaftLogClient(options);
     }
@@ -39,6 +39,6 @@ public abstract class BrokerUnderTest : IAsyncLifetime
     public virtual ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
-        return Door.DisposeAsync();
+        return Proxy.DisposeAsync();
     }
 }

@@ -1,6 +1,6 @@
 namespace RaftLog.Client.Tests.Brokers;
 
-/// <summary>What a <see cref="FaultyDoor"/> does to a request.</summary>
+/// <summary>What a <see cref="FaultProxy"/> does to a request.</summary>
 internal enum Fault
 {
     /// <summary>Nothing.</summary>
@@ -12,7 +12,7 @@ internal enum Fault
     /// <summary>The broker serves the request; then the connection is cut.</summary>
     CutBeforeAnswer,
 
-    /// <summary>The broker serves the request; its answer waits for <see cref="FaultyDoor.LetGo"/>.</summary>
+    /// <summary>The broker serves the request; its answer waits for <see cref="FaultProxy.ReleaseHeldResponses"/>.</summary>
     HoldAnswer,
 
     /// <summary>The broker serves the produce request; the client is told that the time for it was over, and that leaves open whether it was.</summary>

@@ -21,14 +21,14 @@ public sealed class KafkaBroker : BrokerUnderTest
     public override async ValueTask InitializeAsync()
     {
         if (_kafka is null) return;
-        Door.Broker = new IPEndPoint(IPAddress.Loopback, KafkaProcess.FreePort());
+        Proxy.Broker = new IPEndPoint(IPAddress.Loopback, KafkaProcess.FreePort());
         string[] properties =
         [
-            $"advertised.listeners=PLAINTEXT://{Door.Address}{Security.Listeners}", "inter.broker.listener.name=PLAINTEXT",
+            $"advertised.listeners=PLAINTEXT://{Proxy.Address}{Security.Listeners}", "inter.broker.listener.name=PLAINTEXT",
             $"listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT{KafkaSecurity.Protocols}", .. Security.Lines,
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=200", .. GroupConfigs.Select(static c => $"{c.Key}={c.Value}"),
         ];
-        await _kafka.StartAsync($"PLAINTEXT://{Door.Broker}{Security.Listeners}", properties, KafkaSecurity.Users);
+        await _kafka.StartAsync($"PLAINTEXT://{Proxy.Broker}{Security.Listeners}", properties, KafkaSecurity.Users);
 
         // This is tried again until it works.
         await using var client = Connect(static o => o.CallTimeout = StartMax);

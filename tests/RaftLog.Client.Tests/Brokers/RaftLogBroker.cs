@@ -10,12 +10,12 @@ public sealed class RaftLogBroker : BrokerUnderTest
 
     public override async ValueTask InitializeAsync()
     {
-        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = Door.Address }] };
+        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = Proxy.Address }] };
         options.Node.DataDir = NodeOptions.InMemoryDataDir;
         options.Admin.Port = 0;
         foreach (var (name, value) in GroupConfigs) options.Groups[name] = value;
         _broker = await BrokerServer.StartAsync(options);
-        Door.Broker = _broker.KafkaEndpoints[0];
+        Proxy.Broker = _broker.KafkaEndpoints[0];
     }
 
     public override async ValueTask DisposeAsync()

@@ -21,5 +21,5 @@ internal sealed class ResetFaultsAttribute : BeforeAfterTestAttribute
 
     private static void Reset<TBroker>()
         where TBroker : BrokerUnderTest =>
-        TestContext.Current.GetFixture<TBroker>().AsTask().GetAwaiter().GetResult()?.Door.Reset();
+        TestContext.Current.GetFixture<TBroker>().AsTask().GetAwaiter().GetResult()?.Proxy.Reset();
 }

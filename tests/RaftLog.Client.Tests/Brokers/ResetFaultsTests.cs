@@ -14,7 +14,7 @@ public class ResetFaultsTests(RaftLogBroker broker) : IClassFixture<RaftLogBroke
         await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromMinutes(1) });
 
         var sent = await producer.SendAsync(topic, "k", "v", ct: ct);
-        broker.Door.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
 
         Assert.Equal(0, sent.Offset);
     }

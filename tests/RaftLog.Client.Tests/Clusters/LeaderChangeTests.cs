@@ -48,12 +48,12 @@ public class LeaderChangeTests
     public async Task A_leader_that_falls_silent_is_left_for_its_successor()
     {
         await using var cluster = new TestCluster(3);
-        var doors = Enumerable.Range(0, 3).Select(static _ => new FaultyDoor()).ToList();
-        await Task.WhenAll(doors.Select(async (door, i) =>
-            door.Broker = (await cluster.StartAsync(i + 1, o => o.Listeners[0].Advertised = door.Address)).KafkaEndpoints[0]));
+        var proxies = Enumerable.Range(0, 3).Select(static _ => new FaultProxy()).ToList();
+        await Task.WhenAll(proxies.Select(async (proxy, i) =>
+            proxy.Broker = (await cluster.StartAsync(i + 1, o => o.Listeners[0].Advertised = proxy.Address)).KafkaEndpoints[0]));
         await using var client = new RaftLogClient(new RaftLogClientOptions
         {
-            BootstrapServers = string.Join(',', doors.Select(static d => d.Address)),
+            BootstrapServers = string.Join(',', proxies.Select(static d => d.Address)),
             RequestTimeout = TimeSpan.FromHours(1),
         });
         await client.Admin.CreateTopicAsync(new NewTopic("t") { Partitions = 1, ReplicationFactor = 3 }, ct: Ct);
@@ -64,17 +64,17 @@ public class LeaderChangeTests
         Assert.True(await records.MoveNextAsync());
 
         var leader = await LeaderAsync(client);
-        doors[leader - 1].IsFrozen = true;
+        proxies[leader - 1].IsFrozen = true;
         var end = client.Admin.ListOffsetsAsync("t", Position.End, Ct);
         var next = records.MoveNextAsync().AsTask();
         cluster.Network.Isolate(leader, [.. Enumerable.Range(1, 3).Where(i => i != leader)]);
-        var sent = await producer.SendAsync("t", "k", 1, ct: Ct).AsTask().WaitAsync(TestCluster.Patience, Ct);
+        var sent = await producer.SendAsync("t", "k", 1, ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
 
         Assert.Equal(1, sent.Offset);
-        Assert.True(await next.WaitAsync(TestCluster.Patience, Ct));
+        Assert.True(await next.WaitAsync(TestCluster.WaitTimeout, Ct));
         Assert.Equal(1, records.Current.Value);
-        Assert.InRange((await end.WaitAsync(TestCluster.Patience, Ct))[0], 1, 2);
-        foreach (var door in doors) await door.DisposeAsync();
+        Assert.InRange((await end.WaitAsync(TestCluster.WaitTimeout, Ct))[0], 1, 2);
+        foreach (var proxy in proxies) await proxy.DisposeAsync();
     }
 
     /// <summary>The first partition's leader, as soon as it has one.</summary>

@@ -16,7 +16,7 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private BrokerAddress Address => BrokerAddress.ParseList(broker.Door.Address)[0];
+    private BrokerAddress Address => BrokerAddress.ParseList(broker.Proxy.Address)[0];
 
     [Fact]
     public async Task An_idle_connection_is_closed_and_the_next_send_succeeds_without_a_backoff()
@@ -45,12 +45,12 @@ public class IdleConnectionTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
     {
         await using var client = Connect(Limit);
         var connection = await client.ProduceConnections.GetAsync(Address, Ct);
-        broker.Door.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
         var call = connection.CallAsync<ListGroupsRequest, ListGroupsResponse>(new(), TimeSpan.FromHours(1), Ct).AsTask();
 
         _clock.Advance((Limit * 10) + Second);
-        broker.Door.LetGo();
-        using var answer = await call;
+        broker.Proxy.ReleaseHeldResponses();
+        using var response = await call;
 
         _clock.Advance(Limit - Second);
         Assert.True(connection.IsOpen);

@@ -16,7 +16,7 @@ public class ReaderThreadHandoffTests
     }
 
     [Fact]
-    public void Whoever_needs_an_answer_has_one_other_thread_read_it()
+    public void Only_one_thread_replaces_a_reader_that_has_left()
     {
         Assert.True(_handoff.TryBeginInline(1));
 
@@ -48,13 +48,13 @@ public class ReaderThreadHandoffTests
     [Fact]
     public void A_thread_that_is_missed_again_and_again_stays_longer_and_longer()
     {
-        var answers = 0;
+        var responses = 0;
         for (var missed = 0; missed < 20; missed++)
         {
-            while (!_handoff.TryBeginInline(1)) answers++;
+            while (!_handoff.TryBeginInline(1)) responses++;
             Assert.True(_handoff.Replace(2));
         }
 
-        Assert.InRange(answers, 9 * ReaderThreadHandoff.InlineSkipsMax, 20 * ReaderThreadHandoff.InlineSkipsMax);
+        Assert.InRange(responses, 9 * ReaderThreadHandoff.InlineSkipsMax, 20 * ReaderThreadHandoff.InlineSkipsMax);
     }
 }

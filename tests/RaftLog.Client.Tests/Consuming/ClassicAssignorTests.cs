@@ -46,7 +46,7 @@ public class ClassicAssignorTests
     }
 
     [Fact]
-    public void Whatever_members_want_all_partitions_are_read_by_one_of_them_and_stay_where_they_can()
+    public void For_any_subscriptions_each_partition_has_one_owner_and_assignment_is_sticky()
     {
         var random = new Random(1);
         for (var round = 0; round < Rounds; round++)

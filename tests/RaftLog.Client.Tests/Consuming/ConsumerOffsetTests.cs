@@ -90,8 +90,8 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await consumer.CommitAsync(Ct);
         Assert.Equal(0, await CommittedAsync(admin, topic));
 
-        var commits = broker.Door.Requests[ApiKey.OffsetCommit];
-        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () => broker.Door.Requests[ApiKey.OffsetCommit] > commits);
+        var commits = broker.Proxy.Requests[ApiKey.OffsetCommit];
+        await clock.AdvanceUntilAsync(TimeSpan.FromMinutes(1), () => broker.Proxy.Requests[ApiKey.OffsetCommit] > commits);
     }
 
     [Fact]
@@ -136,14 +136,14 @@ public class ConsumerOffsetTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
             StartAt = Position.End,
             OnPartitionsAssigned = async (_, ct) => await producer.SendAsync(topic, "k", 1, ct: ct),
         });
-        broker.Door.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
-        var lookups = broker.Door.Requests.GetValueOrDefault(ApiKey.ListOffsets);
+        broker.Proxy.Plan(ApiKey.ListOffsets, Fault.HoldAnswer);
+        var lookups = broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets);
         var first = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
-        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => broker.Door.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups);
+        await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => broker.Proxy.Requests.GetValueOrDefault(ApiKey.ListOffsets) > lookups);
 
         await clock.AdvanceUntilAsync(TimeSpan.FromSeconds(2), () => consumer.Flow.Owned.Count > 0);
         var visible = consumer.Partitions;
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         Assert.Empty(visible);
         await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => first.IsCompleted);

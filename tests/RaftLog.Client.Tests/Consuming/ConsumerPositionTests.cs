@@ -141,7 +141,7 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         var topic = await client.CreateFilledAsync(1, [0]);
         var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
-        broker.Door.Plan(ApiKey.ListOffsets, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        broker.Proxy.Plan(ApiKey.ListOffsets, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         try
         {
             var lag = consumer.GetLagAsync(Ct);
@@ -151,7 +151,7 @@ public abstract class ConsumerPositionTests(BrokerUnderTest broker)
         }
         finally
         {
-            broker.Door.Forget(ApiKey.ListOffsets);
+            broker.Proxy.ClearFaults(ApiKey.ListOffsets);
         }
     }
 

@@ -65,11 +65,11 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
         await clock.AdvanceUntilAsync(ClockSteps.Small * 10, () => reading.IsCompleted);
         reading = records.MoveNextAsync().AsTask();
 
-        foreach (var api in failing) broker.Door.Plan(api, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        foreach (var api in failing) broker.Proxy.Plan(api, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(250), () => lost.Task.IsCompleted);
         await clock.AdvanceUntilAsync(
             TimeSpan.FromSeconds(10), () => reading.IsCompleted || logs.Lines.Any(static line => line.Text.Contains("keeps retrying", StringComparison.Ordinal)));
-        foreach (var api in failing) broker.Door.Forget(api);
+        foreach (var api in failing) broker.Proxy.ClearFaults(api);
 
         // Nothing was committed, so the record comes again with the new assignment.
         await clock.AdvanceUntilAsync(ClockSteps.Small * 50, () => reading.IsCompleted);
@@ -88,10 +88,10 @@ public abstract class ConsumerProgressTests(BrokerUnderTest broker, bool isClass
             Options(topic) with { AckMode = AckMode.Manual, SessionTimeout = TimeSpan.FromMinutes(10), AlterGroup = g => g with { IsClassic = isClassic } });
         await using var ending = clock.AdvanceWhileDisposing(consumer);
         await using var records = consumer.ReadAsync(Ct).GetAsyncEnumerator(Ct);
-        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.HideLastLeader, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.HideLastLeader, 10_000)]);
 
         var first = await NextPartitionAsync();
-        broker.Door.Forget(ApiKey.Metadata);
+        broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         Assert.Equal((0, 1), (first, await NextPartitionAsync()));
 

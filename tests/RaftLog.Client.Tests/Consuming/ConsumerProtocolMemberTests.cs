@@ -25,7 +25,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_member_that_has_what_it_was_told_to_says_so_and_then_only_that_it_is_there()
+    public void A_member_acknowledges_its_assignment_and_then_sends_minimal_heartbeats()
     {
         Join(0, 1);
         Reach();
@@ -76,7 +76,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void After_a_lost_answer_a_member_says_everything_again()
+    public void After_a_lost_response_a_member_sends_a_full_heartbeat()
     {
         Join(0);
         Reach();
@@ -112,7 +112,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void What_a_consumer_says_of_an_earlier_target_does_not_count_after_a_loss()
+    public void A_consumer_acknowledgement_of_an_earlier_target_is_ignored_after_a_loss()
     {
         Join(0);
         var pursued = _member.BeginReconciliation();
@@ -137,7 +137,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_member_whose_name_another_one_has_taken_loses_its_partitions_and_is_told_why()
+    public void A_member_replaced_by_another_of_the_same_name_loses_its_partitions_and_gets_the_reason()
     {
         Join(0);
         Reach();
@@ -166,7 +166,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void The_answer_to_a_heartbeat_does_not_end_a_member_that_has_yet_to_leave()
+    public void The_response_to_a_heartbeat_does_not_end_a_member_that_has_yet_to_leave()
     {
         Join(0);
         Say();
@@ -197,7 +197,7 @@ public class ConsumerProtocolMemberTests
     }
 
     [Fact]
-    public void A_topic_that_the_metadata_lacks_is_asked_for_and_taken_with_the_next_full_answer()
+    public void A_topic_that_the_metadata_lacks_is_asked_for_and_taken_with_the_next_full_response()
     {
         Say();
         _member.Receive(Assignment(1, Guid.NewGuid(), 0));

@@ -123,12 +123,12 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         var clock = new FakeTimeProvider();
         await using var client = broker.Connect(o => (o.TimeProvider, o.LoggerFactory, o.CallTimeout) = (clock, logs, TimeSpan.FromMilliseconds(200)));
         await using var consumer = client.CreateConsumer(Options(topic) with { RetryIndefinitely = true });
-        broker.Door.Plan(cut, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        broker.Proxy.Plan(cut, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
 
         await clock.AdvanceUntilAsync(
             TimeSpan.FromMilliseconds(50), () => reading.IsCompleted || logs.Lines.Count(static l => l.Event == ReadFailedEvent) >= 2);
-        broker.Door.Forget(cut);
+        broker.Proxy.ClearFaults(cut);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(10), () => reading.IsCompleted);
 
         Assert.Equal(7, (await reading).Value);
@@ -155,11 +155,11 @@ public abstract class ConsumerRecoveryTests(BrokerUnderTest broker)
         await using var client = broker.Connect(o => (o.TimeProvider, o.CallTimeout, o.RetryBackoffMax) = (clock, limit, TimeSpan.FromMilliseconds(10)));
         await using var consumer = client.CreateConsumer(Options(topic) with { AckMode = AckMode.Manual });
         await consumer.ReadAsync(Ct).FirstAsync(Ct);
-        broker.Door.Plan(ApiKey.Fetch, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Fetch, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 10_000)]);
         var reading = consumer.ReadAsync(Ct).FirstAsync(Ct).AsTask();
 
         await clock.AdvanceUntilAsync(limit / 10, () => reading.IsCompleted);
-        broker.Door.Forget(ApiKey.Fetch);
+        broker.Proxy.ClearFaults(ApiKey.Fetch);
 
         Assert.True((await Assert.ThrowsAsync<RaftLogException>(() => reading)).Elapsed > limit * 1.9);
     }

@@ -305,7 +305,7 @@ public abstract class ConsumerTests(BrokerUnderTest broker, bool isClassic)
     }
 
     [Fact]
-    public async Task Two_who_read_one_consumer_at_once_are_told()
+    public async Task Concurrent_reads_of_one_consumer_are_rejected()
     {
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);

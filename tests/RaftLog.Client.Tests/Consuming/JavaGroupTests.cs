@@ -17,7 +17,7 @@ public abstract class JavaGroupTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 4 }, ct: Ct);
-        await using var java = JavaConsumer.Start(broker.Door.Address, topic, topic, assignor);
+        await using var java = JavaConsumer.Start(broker.Proxy.Address, topic, topic, assignor);
         var isShared = new TaskCompletionSource();
         await using var consumer = client.CreateConsumer<string, string>(new()
         {

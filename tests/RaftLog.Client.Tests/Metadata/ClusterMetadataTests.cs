@@ -11,14 +11,14 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_topic_that_one_broker_has_not_heard_of_is_kept_and_another_broker_is_asked()
+    public async Task A_topic_unknown_to_one_broker_is_kept_and_another_broker_is_asked()
     {
-        await using var second = new FaultyDoor { Broker = broker.Door.Broker };
+        await using var second = new FaultProxy { Broker = broker.Proxy.Broker };
         await using var client = broker.Connect(o => o.BootstrapServers = second.Address);
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         var before = second.Requests[ApiKey.Metadata];
-        broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
 
         await client.Metadata.RefreshAsync();
 
@@ -53,25 +53,25 @@ public class ClusterMetadataTests(RaftLogBroker broker) : IClassFixture<RaftLogB
         var clock = new FakeTimeProvider();
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await client.ConnectAsync(Ct);
-        broker.Door.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
-        broker.Door.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.ListGroups, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HoldAnswer, Fault.HoldAnswer);
         var slow = client.Calls.RequestAnyAsync<ListGroupsRequest, ListGroupsResponse>(client.Metadata.View, new(), TimeSpan.FromSeconds(30), Ct);
-        await Waiting.UntilAsync(() => broker.Door.Requests.ContainsKey(ApiKey.ListGroups));
+        await Waiting.UntilAsync(() => broker.Proxy.Requests.ContainsKey(ApiKey.ListGroups));
 
         var first = await AskForThreeSecondsAsync();
         await Assert.ThrowsAsync<CallFailedException>(() => first);
         var second = await AskForThreeSecondsAsync();
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         Assert.NotEmpty((await second).Brokers);
-        using var answer = await slow;
-        Assert.Equal(ErrorCode.None, answer.Body.ErrorCode);
+        using var response = await slow;
+        Assert.Equal(ErrorCode.None, response.Body.ErrorCode);
 
         async Task<Task<MetadataResponse>> AskForThreeSecondsAsync()
         {
-            var before = broker.Door.Requests[ApiKey.Metadata];
+            var before = broker.Proxy.Requests[ApiKey.Metadata];
             var asking = client.Metadata.RequestAsync([], mayCreate: false, Ct);
-            await Waiting.UntilAsync(() => broker.Door.Requests[ApiKey.Metadata] > before);
+            await Waiting.UntilAsync(() => broker.Proxy.Requests[ApiKey.Metadata] > before);
             clock.Advance(TimeSpan.FromSeconds(3));
             return asking;
         }

@@ -41,7 +41,7 @@ public abstract class MissingTopicTests(BrokerUnderTest broker)
         await using var admin = broker.Connect();
         await using var client = broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [7]);
-        broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic, Fault.AnswerUnknownTopic);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic, Fault.AnswerUnknownTopic);
 
         Assert.Equal(7, (await client.CreateReader<string, int>(topic).ReadAsync(Position.Earliest, ct: Ct).FirstAsync(Ct)).Value);
     }

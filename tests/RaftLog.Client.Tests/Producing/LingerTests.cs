@@ -11,7 +11,7 @@ public abstract class LingerTests(BrokerUnderTest broker)
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private int ProduceRequests => broker.Door.Requests.GetValueOrDefault(ApiKey.Produce);
+    private int ProduceRequests => broker.Proxy.Requests.GetValueOrDefault(ApiKey.Produce);
 
     [Fact]
     public async Task Sends_that_are_awaited_one_at_a_time_do_not_linger_even_after_a_failure()
@@ -52,7 +52,7 @@ public abstract class LingerTests(BrokerUnderTest broker)
         var topic = await client.CreateFilledAsync(partitions: 1, []);
         await using var producer = client.CreateProducer(LongLinger);
         await SendAsync(producer, topic);
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         await RoundAsync();
         var before = ProduceRequests;
 
@@ -63,14 +63,14 @@ public abstract class LingerTests(BrokerUnderTest broker)
         async Task RoundAsync()
         {
             var sends = Enumerable.Range(0, 10).Select(_ => SendAsync(producer, topic)).ToList();
-            broker.Door.LetGo();
+            broker.Proxy.ReleaseHeldResponses();
             await producer.FlushAsync(Ct);
             await Task.WhenAll(sends);
         }
     }
 
     private static Task<RecordMetadata> SendAsync(Producer<string, int> producer, string topic, RecordOptions options = default) =>
-        producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(TestCluster.Patience, Ct);
+        producer.SendAsync(topic, "k", 0, options, Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
 }
 
 public class LingerTestsOnRaftLog(RaftLogBroker broker) : LingerTests(broker), IClassFixture<RaftLogBroker>;

@@ -5,7 +5,7 @@ public class PartitionBatchQueueTests
     private const int Histories = 300;
 
     [Fact]
-    public async Task Whatever_connections_and_leaders_do_each_record_is_written_once_and_in_order_and_only_bad_ones_fail()
+    public async Task Records_are_written_once_and_in_order_despite_connection_and_leader_faults_and_only_invalid_ones_fail()
     {
         for (var seed = 0; seed < Histories; seed++) await RunAsync(seed, delivery: 1_000_000, mayExpire: false);
     }
@@ -20,7 +20,7 @@ public class PartitionBatchQueueTests
     {
         try
         {
-            await new LineHistory(seed, delivery).RunAsync(mayExpire);
+            await new BatchQueueHistory(seed, delivery).RunAsync(mayExpire);
         }
         catch (Exception e)
         {

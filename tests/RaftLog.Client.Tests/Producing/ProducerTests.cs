@@ -13,7 +13,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    private int ProduceRequests => broker.Door.Requests.GetValueOrDefault(ApiKey.Produce);
+    private int ProduceRequests => broker.Proxy.Requests.GetValueOrDefault(ApiKey.Produce);
 
     [Theory]
     [InlineData(CompressionCodec.None)]
@@ -21,7 +21,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task What_is_sent_is_read_back_with_headers_timestamps_and_tombstones(CompressionCodec codec)
+    public async Task Records_round_trip_with_headers_timestamps_and_tombstones(CompressionCodec codec)
     {
         await using var client = broker.Connect();
         await using var producer = client.CreateProducer<string?, byte[]?>(
@@ -45,35 +45,35 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task A_connection_cut_between_request_and_answer_costs_no_record_and_doubles_none()
+    public async Task A_connection_cut_between_request_and_response_costs_no_record_and_doubles_none()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Door.Plan(ApiKey.Produce, Fault.None, Fault.CutBeforeAnswer, Fault.CutBeforeRequest, Fault.None, Fault.CutBeforeAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.None, Fault.CutBeforeAnswer, Fault.CutBeforeRequest, Fault.None, Fault.CutBeforeAnswer);
 
         await SendNumbersAsync(client, topic, 2000);
     }
 
     [Fact]
-    public async Task Answers_of_brokers_that_no_longer_lead_keep_the_order()
+    public async Task Responses_of_brokers_that_no_longer_lead_keep_the_order()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Door.Plan(ApiKey.Produce, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.AnswerNotLeader);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.None, Fault.AnswerNotLeader, Fault.AnswerNotLeader);
 
         await SendNumbersAsync(client, topic, 2000);
     }
 
     [Fact]
-    public async Task A_broker_that_answers_too_late_is_asked_again_and_has_the_records_once()
+    public async Task A_produce_request_that_times_out_is_retried_without_duplicates()
     {
         await using var client = broker.Connect(static o => o.RequestTimeout = TimeSpan.FromMilliseconds(300));
         var topic = await CreateTopicAsync(client);
-        broker.Door.Plan(ApiKey.Produce, Fault.None, Fault.HoldAnswer, Fault.None);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.None, Fault.HoldAnswer, Fault.None);
 
         await SendNumbersAsync(client, topic, 1000);
 
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
-        broker.Door.Plan(ApiKey.Produce, Fault.AnswerTimedOut, Fault.None, Fault.AnswerTimedOut, Fault.AnswerTimedOut);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerTimedOut, Fault.None, Fault.AnswerTimedOut, Fault.AnswerTimedOut);
 
         // Under new numbers the partition would have them twice.
         await SendNumbersAsync(client, topic, 1000);
@@ -120,12 +120,12 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Who_enqueues_more_than_the_memory_holds_waits_for_answers()
+    public async Task Enqueueing_beyond_the_memory_limit_waits_for_responses()
     {
         await using var client = broker.Connect(static o => o.MemoryBytesMax = 10_000);
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>(new() { BatchBytes = 1000 });
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
 
         for (var i = 0; i < 9; i++) await producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct);
         var tenth = producer.EnqueueAsync(topic, "k", new byte[1000], ct: Ct).AsTask();
@@ -135,7 +135,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => eleventh);
         Assert.False(tenth.IsCompleted);
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
         Assert.Equal(9, (await await tenth).Offset);
         await producer.FlushAsync(Ct);
         Assert.Equal(0, client.Memory.HeldBytes);
@@ -150,19 +150,19 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
         await using var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
         var before = ProduceRequests;
-        broker.Door.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 200)]);
+        broker.Proxy.Plan(ApiKey.Produce, [.. Enumerable.Repeat(Fault.AnswerNotLeader, 200)]);
 
-        var refused = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
+        var rejected = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests >= before + 2);
-        await clock.AdvanceUntilAsync(limit, () => refused.IsCompleted && client.Memory.HeldBytes == 0); // no attempt is under way
-        broker.Door.Forget(ApiKey.Produce);
+        await clock.AdvanceUntilAsync(limit, () => rejected.IsCompleted && client.Memory.HeldBytes == 0); // no attempt is under way
+        broker.Proxy.ClearFaults(ApiKey.Produce);
         var next = producer.SendAsync(topic, "k", "v", ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => next.IsCompleted);
-        var failure = await Assert.ThrowsAsync<RaftLogException>(() => refused);
+        var failure = await Assert.ThrowsAsync<RaftLogException>(() => rejected);
 
         Assert.Equal(ErrorCode.NotLeaderOrFollower, failure.ErrorCode);
         Assert.True(failure.IsRetriable);
-        Assert.StartsWith($"Sending to {topic}-0 failed at {broker.Door.Address} after ", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"Sending to {topic}-0 failed at {broker.Proxy.Address} after ", failure.Message, StringComparison.Ordinal);
         Assert.EndsWith("check that a majority of its replicas are online.", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, (await next).Offset);
     }
@@ -173,25 +173,25 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
         await using var producer = client.CreateProducer<string, string>();
-        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(
-            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.Patience, Ct));
-        broker.Door.Forget(ApiKey.Metadata);
+            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct));
+        broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, failure.ErrorCode);
     }
 
     [Fact]
-    public async Task The_first_record_of_a_topic_fails_in_its_time_although_no_broker_answers()
+    public async Task The_first_record_of_a_topic_fails_in_its_time_although_no_broker_responds()
     {
         await using var client = broker.Connect(static o => o.CallTimeout = TimeSpan.FromHours(1));
         await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromMilliseconds(300) });
-        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.CutBeforeRequest, 10_000)]);
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(
-            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.Patience, Ct));
-        broker.Door.Forget(ApiKey.Metadata);
+            () => producer.SendAsync(BrokerUnderTest.NewTopic(), "k", "v", ct: Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct));
+        broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         // The error is that of the last attempt. On a busy machine, the first attempt may still be in progress at the deadline.
         Assert.True(failure.ErrorCode is ErrorCode.NetworkException or ErrorCode.RequestTimedOut, failure.Message);
@@ -218,7 +218,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         var topic = await CreateTopicAsync(client);
         var producer = client.CreateProducer<string, byte[]>(
             new() { BatchBytes = 1000, DeliveryTimeout = TimeSpan.FromHours(1), DisposeTimeout = TimeSpan.FromMilliseconds(100) });
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         var deliveries = new List<Delivery>();
 
         // One batch under way, some that wait for it, and one that is open.
@@ -226,12 +226,12 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await producer.DisposeAsync();
 
         foreach (var delivery in deliveries) await Assert.ThrowsAsync<RaftLogException>(() => delivery.AsTask(Ct));
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
         await TestCluster.EventuallyAsync(() => client.Memory.HeldBytes == 0);
     }
 
     [Fact]
-    public async Task Memory_comes_back_when_a_broker_answers_after_the_producer_is_gone()
+    public async Task Memory_comes_back_when_a_broker_responds_after_the_producer_is_gone()
     {
         var (clock, limit) = (new FakeTimeProvider(), TimeSpan.FromSeconds(10));
         await using var other = broker.Connect();
@@ -239,7 +239,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await using var client = broker.Connect(o => (o.TimeProvider, o.RequestTimeout) = (clock, TimeSpan.FromDays(1)));
         var producer = client.CreateProducer<string, string>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = limit });
         var before = ProduceRequests;
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
 
         await producer.EnqueueAsync(topic, "k", "v", ct: Ct);
         await clock.AdvanceUntilAsync(ClockSteps.Small, () => ProduceRequests > before);
@@ -248,7 +248,7 @@ public abstract class ProducerTests(BrokerUnderTest broker)
         await clock.AdvanceUntilAsync(limit, () => disposal.IsCompleted);
         await disposal;
         Assert.NotEqual(0, client.Memory.HeldBytes);
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         await TestCluster.EventuallyAsync(() => client.Memory.HeldBytes == 0);
     }
@@ -336,20 +336,20 @@ public abstract class ProducerTests(BrokerUnderTest broker)
     }
 
     [Fact]
-    public async Task Who_gives_up_waiting_for_a_record_does_not_disturb_the_next()
+    public async Task Cancelling_the_wait_for_a_record_does_not_disturb_the_next()
     {
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         await producer.SendAsync(topic, "k", 0, ct: Ct);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         var abandoned = producer.SendAsync(topic, "k", 1, ct: end.Token).AsTask();
 
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => abandoned);
         var next = producer.SendAsync(topic, "k", 2, ct: Ct).AsTask();
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
 
         Assert.Equal(2, (await next).Offset);
     }

@@ -15,15 +15,15 @@ public class RequestLimitTests
     [InlineData(true)]
     public async Task The_leaders_limit_decides_and_a_failed_lookup_fails_no_record(bool firstLookupFails)
     {
-        await using var door = new FaultyDoor();
-        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = door.Address }] };
+        await using var proxy = new FaultProxy();
+        var options = new BrokerOptions { Listeners = [new ListenerOptions { Port = 0, Advertised = proxy.Address }] };
         (options.Node.DataDir, options.Admin.Port, options.Network.RequestBytesMax) = (NodeOptions.InMemoryDataDir, 0, 10_000);
         await using var broker = await BrokerServer.StartAsync(options, cancellationToken: Ct);
-        door.Broker = broker.KafkaEndpoints[0];
-        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = door.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) });
+        proxy.Broker = broker.KafkaEndpoints[0];
+        await using var client = new RaftLogClient(new RaftLogClientOptions { BootstrapServers = proxy.Address, RetryBackoff = TimeSpan.FromMilliseconds(10) });
         var topic = await client.CreateFilledAsync(1, []);
         await using var producer = client.CreateProducer<string, byte[]>(new() { UncheckedBytesMax = 1000 });
-        if (firstLookupFails) door.Plan(ApiKey.DescribeConfigs, Fault.CutBeforeRequest);
+        if (firstLookupFails) proxy.Plan(ApiKey.DescribeConfigs, Fault.CutBeforeRequest);
 
         Assert.Equal(0, (await producer.SendAsync(topic, "k", new byte[5000], ct: Ct)).Offset);
         var (tooLarge, small) = (producer.SendAsync(topic, "k", new byte[100_000], ct: Ct).AsTask(), producer.SendAsync(topic, "k", [], ct: Ct).AsTask());

@@ -46,10 +46,10 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect();
         var topic = await CreateTopicAsync(client);
         await using var producer = client.CreateProducer<string, byte[]>();
-        broker.Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
 
         Task[] callers = [SendAsync(Small), SendAsync(TooLarge), SendAsync(TooLarge), SendAsync(Small)];
-        broker.Door.LetGo();
+        broker.Proxy.ReleaseHeldResponses();
         await Task.WhenAll(callers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         Assert.Equal([false, true, true, false], callers.Select(static c => c.IsFaulted));
@@ -99,10 +99,10 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         var clock = new FakeTimeProvider();
         await using var paused = broker.Connect(o => o.TimeProvider = clock);
         await using var sender = paused.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
-        var before = broker.Door.Requests[ApiKey.Metadata];
-        broker.Door.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
+        var before = broker.Proxy.Requests[ApiKey.Metadata];
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.AnswerUnknownTopic);
         var first = sender.SendAsync(topic, "k", 0, ct: Ct).AsTask();
-        await Waiting.UntilAsync(() => broker.Door.Requests[ApiKey.Metadata] > before);
+        await Waiting.UntilAsync(() => broker.Proxy.Requests[ApiKey.Metadata] > before);
         await paused.Admin.DescribeTopicAsync(topic, Ct);
         var second = sender.SendAsync(topic, "k", 1, ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(ClockSteps.Small * 5, () => first.IsCompleted && second.IsCompleted);
@@ -119,12 +119,12 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var client = broker.Connect(o => o.TimeProvider = clock);
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero });
         await client.Admin.DescribeTopicAsync(topic, Ct);
-        broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
 
         Task[] sends = [.. Enumerable.Range(0, 3).Select(i => producer.SendAsync("missing", "k", i, ct: Ct).AsTask())];
         await producer.EnqueueAsync(topic, "k", 0, ct: Ct);
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(500), () => sends[0].IsCompleted);
-        broker.Door.Forget(ApiKey.Metadata);
+        broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         foreach (var send in sends) await Assert.ThrowsAsync<RaftLogException>(() => send);
         var flush = producer.FlushAsync(Ct);
@@ -172,11 +172,11 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await using var producer = client.CreateProducer<string, int>(new() { Linger = TimeSpan.Zero, DeliveryTimeout = TimeSpan.FromDays(1) });
         await client.Admin.DescribeTopicAsync(topic, Ct);
         await admin.Admin.DeleteTopicAsync(topic, Ct);
-        if (!brokerCreates) broker.Door.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
+        if (!brokerCreates) broker.Proxy.Plan(ApiKey.Metadata, [.. Enumerable.Repeat(Fault.AnswerUnknownTopic, 10_000)]);
 
         var send = producer.SendAsync(topic, "k", 0, ct: Ct).AsTask();
         await clock.AdvanceUntilAsync(TimeSpan.FromMilliseconds(400), () => send.IsCompleted);
-        broker.Door.Forget(ApiKey.Metadata);
+        broker.Proxy.ClearFaults(ApiKey.Metadata);
 
         if (brokerCreates) Assert.Equal(0, (await send).Offset);
         else Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<RaftLogException>(() => send)).ErrorCode);
@@ -194,9 +194,9 @@ public class SharedProducerTests(RaftLogBroker broker) : IClassFixture<RaftLogBr
         await admin.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
 
         // The batches pile up while the producer reconnects, and then leave together. Only the first one is refused.
-        broker.Door.CutAll();
+        broker.Proxy.DisconnectAll();
         await admin.Admin.DescribeTopicAsync(topic, Ct);
-        broker.Door.Plan(ApiKey.Produce, Fault.AnswerNotLeader);
+        broker.Proxy.Plan(ApiKey.Produce, Fault.AnswerNotLeader);
         var written = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => producer.SendAsync(topic, "k", Small, ct: Ct).AsTask()));
 
         Assert.Equal([0, 1, 2], written.Select(static w => w.Offset));

@@ -16,10 +16,10 @@ public class BatchDecoderTests
         var batch = builder.ToPayload(new PayloadPool());
         var decoder = new BatchDecoder<string, string>("orders", Serdes.String, Serdes.String);
 
-        var records = decoder.Decode(new FetchedBatch(0, 0, long.MaxValue, batch.Memory), out var refusal);
+        var records = decoder.Decode(new FetchedBatch(0, 0, long.MaxValue, batch.Memory), out var rejection);
         batch.Release();
 
-        Assert.Null(refusal);
+        Assert.Null(rejection);
         Assert.Equal(("value", year), (records[0].Value, records[0].Timestamp.Year));
     }
 }

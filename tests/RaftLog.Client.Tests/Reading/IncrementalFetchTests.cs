@@ -20,7 +20,7 @@ public abstract class IncrementalFetchTests : IDisposable
     protected IncrementalFetchTests(BrokerUnderTest broker)
     {
         _broker = broker;
-        broker.Door.OnRequest = (api, frame) =>
+        broker.Proxy.OnRequest = (api, frame) =>
         {
             if (api == ApiKey.Fetch && RequestDecoder.TryDecode(frame.AsMemory(sizeof(int)), out _, out var body) == DecodeStatus.Done)
                 _fetches.Enqueue((FetchRequest)body!);
@@ -31,7 +31,7 @@ public abstract class IncrementalFetchTests : IDisposable
 
     public void Dispose()
     {
-        _broker.Door.OnRequest = null;
+        _broker.Proxy.OnRequest = null;
         GC.SuppressFinalize(this);
     }
 
@@ -93,7 +93,7 @@ public abstract class IncrementalFetchTests : IDisposable
         Assert.Equal(7, await NextValueAsync());
 
         next = NextValueAsync();
-        _broker.Door.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer);
+        _broker.Proxy.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer);
         await FetchAsync(static f => f is { SessionEpoch: 0, SessionId: not 0 });
         await producer.SendAsync(topic, "k", 8, new() { Partition = 0 }, Ct);
         Assert.Equal(8, await next);
@@ -107,7 +107,7 @@ public abstract class IncrementalFetchTests : IDisposable
         await using var admin = _broker.Connect();
         var topic = await admin.CreateFilledAsync(1, [0]);
         var topicId = (await admin.Metadata.GetTopicAsync(topic, mayCreate: false, Ct)).Id;
-        var leader = BrokerAddress.ParseList(_broker.Door.Address)[0];
+        var leader = BrokerAddress.ParseList(_broker.Proxy.Address)[0];
         await using var client = _broker.Connect(static o => o.TimeProvider = new FakeTimeProvider());
         using var connections = new ConnectionSet(client.Services);
         var sessions = new FetchSessions(client, connections);
@@ -126,15 +126,15 @@ public abstract class IncrementalFetchTests : IDisposable
         {
             var limits = new FetchLimits(ShortWait, 1000, 1000, Isolation.ReadUncommitted);
             var fetch = sessions.Start(leader, [offset], o => new FetchPosition(new TopicPartition(topic, 0), topicId, o), limits, Ct);
-            using var answer = await fetch.Response;
-            return (answer.Body.SessionId, !Assert.Single(fetch.Rows).Data.Records.Bytes.IsEmpty);
+            using var response = await fetch.Response;
+            return (response.Body.SessionId, !Assert.Single(fetch.Rows).Data.Records.Bytes.IsEmpty);
         }
 
         async Task<ErrorCode> AskAsync(int id, int epoch)
         {
             var request = new FetchRequest { SessionId = id, SessionEpoch = epoch };
-            using var answer = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(leader, request, admin.Options.RequestTimeout, Ct);
-            return answer.Body.ErrorCode;
+            using var response = await admin.Calls.RequestAsync<FetchRequest, FetchResponse>(leader, request, admin.Options.RequestTimeout, Ct);
+            return response.Body.ErrorCode;
         }
     }
 

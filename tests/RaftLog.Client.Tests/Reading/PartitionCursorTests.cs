@@ -61,13 +61,13 @@ public class PartitionCursorTests
 
     private static string Read(long from, byte[][] log, params (long Producer, long First)[] aborted)
     {
-        var answer = new FetchResponse.PartitionData
+        var response = new FetchResponse.PartitionData
         {
             Records = new WireRecords(log.SelectMany(static b => b).ToArray()),
             AbortedTransactions = [.. aborted.Select(static a => new FetchResponse.AbortedTransaction { ProducerId = a.Producer, FirstOffset = a.First })],
         };
         var (cursor, batches) = (new PartitionCursor(0, from, long.MaxValue), new List<FetchedBatch>());
-        Assert.Null(cursor.ReadBatches(answer, batches, new BrokerAddress("leader", 1)));
+        Assert.Null(cursor.ReadBatches(response, batches, new BrokerAddress("leader", 1)));
         return $"{string.Join(' ', batches.SelectMany(static b => Decoder().Decode(b, out _)).Select(static r => r.Offset))}, next {cursor.Next}";
     }
 

@@ -79,7 +79,7 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         await using var client = broker.Connect();
         var topic = await FillAsync(client, partitions: 1);
         await using var reader = client.CreateReader<string, int>(topic, new() { PartitionBytesMax = 1 });
-        broker.Door.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer, Fault.None, Fault.AnswerNotLeader, Fault.CutBeforeRequest);
+        broker.Proxy.Plan(ApiKey.Fetch, Fault.CutBeforeAnswer, Fault.None, Fault.AnswerNotLeader, Fault.CutBeforeRequest);
 
         var values = await reader.ReadAsync(Position.Earliest, Position.End, Ct).Select(static r => r.Value).ToListAsync(Ct);
 
@@ -93,10 +93,10 @@ public abstract class ReaderTests(BrokerUnderTest broker)
         var topic = await FillAsync(client, partitions: 2);
         await using var newcomer = broker.Connect();
         await using var reader = newcomer.CreateReader<string, int>(topic);
-        broker.Door.Plan(ApiKey.Metadata, Fault.HideLastLeader);
+        broker.Proxy.Plan(ApiKey.Metadata, Fault.HideLastLeader);
 
         var from = Position.AtOffsets(new Dictionary<int, long> { [0] = 0, [1] = 0 });
-        var records = await reader.ReadAsync(from, ct: Ct).Take(Records).ToListAsync(Ct).AsTask().WaitAsync(TestCluster.Patience, Ct);
+        var records = await reader.ReadAsync(from, ct: Ct).Take(Records).ToListAsync(Ct).AsTask().WaitAsync(TestCluster.WaitTimeout, Ct);
 
         Assert.Equal(Enumerable.Range(0, Records), records.Select(static r => r.Value).Order());
     }

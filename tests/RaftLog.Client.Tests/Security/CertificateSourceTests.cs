@@ -13,7 +13,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
 {
     private readonly CertificateFolder _files = new();
     private readonly ConcurrentQueue<string> _seen = new();
-    private readonly GuardedDoor _door;
+    private readonly AuthenticatingProxy _proxy;
     private readonly string _caPem;
     private readonly X509Certificate2 _ca;
 
@@ -21,7 +21,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     {
         _caPem = File.ReadAllText(_files.CaFile);
         _ca = X509Certificate2.CreateFromPem(_caPem);
-        _door = new GuardedDoor(broker.Door.Broker!, new SslServerAuthenticationOptions
+        _proxy = new AuthenticatingProxy(broker.Proxy.Broker!, new SslServerAuthenticationOptions
         {
             ServerCertificateContext =
                 SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(_files.Issue("broker", "localhost")), [], offline: true),
@@ -39,7 +39,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
 
     public async ValueTask DisposeAsync()
     {
-        await _door.DisposeAsync();
+        await _proxy.DisposeAsync();
         _ca.Dispose();
         _files.Dispose();
     }
@@ -112,7 +112,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
             return new(new TaskCompletionSource<X509Certificate2Collection>().Task);
         };
 
-        var opening = BrokerConnector.ConnectAsync(new BrokerAddress("localhost", _door.Port), options, static () => { }, Ct);
+        var opening = BrokerConnector.ConnectAsync(new BrokerAddress("localhost", _proxy.Port), options, static () => { }, Ct);
         await called.Task.WaitAsync(Ct);
         clock.Advance(options.ConnectTimeout);
 
@@ -198,7 +198,7 @@ public sealed class CertificateSourceTests : IAsyncDisposable, IClassFixture<Raf
     }
 
     private RaftLogClient Client(TlsOptions tls) =>
-        new(new RaftLogClientOptions { BootstrapServers = _door.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(1) });
+        new(new RaftLogClientOptions { BootstrapServers = _proxy.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(1) });
 
     private async Task ConnectAsync(TlsOptions tls)
     {

@@ -16,7 +16,7 @@ public class KafkaSecurityTests(KafkaBroker broker)
     [InlineData(SaslMechanism.ScramSha256)]
     [InlineData(SaslMechanism.ScramSha512)]
     [InlineData(SaslMechanism.OAuthBearer)]
-    public async Task Records_go_both_ways_after_a_login_over_tls(SaslMechanism mechanism)
+    public async Task Records_go_both_ways_after_authentication_over_tls(SaslMechanism mechanism)
     {
         await using var client = Connect(s => s.SaslPort, new() { Mechanism = mechanism, Username = KafkaSecurity.Username, Password = KafkaSecurity.Password, TokenProvider = TokenAsync });
 
@@ -71,10 +71,10 @@ public class KafkaSecurityTests(KafkaBroker broker)
     }
 
     [Fact]
-    public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_told_apart()
+    public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_distinguished()
     {
         await using var secured = broker.Connect(o =>
-            (o.BootstrapServers, o.Tls) = ($"{broker.Door.Broker}", new() { CaFile = broker.Security.Certificates.CaFile }));
+            (o.BootstrapServers, o.Tls) = ($"{broker.Proxy.Broker}", new() { CaFile = broker.Security.Certificates.CaFile }));
         await using var plain = new RaftLogClient($"localhost:{broker.Security.TlsPort}");
 
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => secured.ConnectAsync(Ct));

@@ -28,7 +28,7 @@ internal sealed class MockIssuer : IAsyncDisposable
 
     internal int Status { get; set; } = 200;
 
-    internal string Body { get; set; } = Granting(GuardedDoor.Token);
+    internal string Body { get; set; } = Granting(AuthenticatingProxy.Token);
 
     /// <summary>Responses wait for this task.</summary>
     internal Task Delay { get; set; } = Task.CompletedTask;

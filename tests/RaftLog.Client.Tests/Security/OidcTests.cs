@@ -14,7 +14,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
     private const string Secret = "hush hush+:";
     private const string EncodedSecret = "hush%20hush%2B%3A";
 
-    private readonly GuardedDoor _door = new(broker.Door.Broker!) { Mechanism = "OAUTHBEARER" };
+    private readonly AuthenticatingProxy _proxy = new(broker.Proxy.Broker!) { Mechanism = "OAUTHBEARER" };
     private readonly MockIssuer _issuer = new();
     private readonly FakeTimeProvider _clock = new();
     private readonly RecordingLogs _logs = new();
@@ -25,7 +25,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
     public async ValueTask DisposeAsync()
     {
-        await _door.DisposeAsync();
+        await _proxy.DisposeAsync();
         await _issuer.DisposeAsync();
         _logs.Dispose();
     }
@@ -39,14 +39,14 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         oidc.Parameters["resource"] = "a&b";
         await using var client = new RaftLogClient(Options(oidc));
 
-        Task[] calls = [client.ConnectAsync(Ct), client.ProduceConnections.GetAsync(new BrokerAddress("localhost", _door.Port), Ct)];
-        await Waiting.UntilAsync(() => _door.Connections == 2 && !_issuer.Requests.IsEmpty);
+        Task[] calls = [client.ConnectAsync(Ct), client.ProduceConnections.GetAsync(new BrokerAddress("localhost", _proxy.Port), Ct)];
+        await Waiting.UntilAsync(() => _proxy.Connections == 2 && !_issuer.Requests.IsEmpty);
         release.SetResult();
         await Task.WhenAll(calls);
         await client.Admin.ListGroupsAsync(Ct).ToListAsync(Ct);
 
         var (authorization, form) = Assert.Single(_issuer.Requests);
-        Assert.Equal(3, _door.Logins);
+        Assert.Equal(3, _proxy.Logins);
         Assert.Equal($"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"billing:{EncodedSecret}"))}", authorization);
         Assert.Equal(["audience=kafka", "grant_type=client_credentials", "resource=a%26b", "scope=read+write"], form.Split('&').Order());
         Assert.DoesNotContain("hush", $"{client.Options} {client.Options.Sasl!.Oidc}", StringComparison.Ordinal);
@@ -85,7 +85,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         _issuer.Status = 503;
 
         _clock.Advance(TimeSpan.FromSeconds(800));
-        for (var i = 0; i < 3; i++) Assert.Equal(GuardedDoor.Token, await cache.GetAsync(Ct));
+        for (var i = 0; i < 3; i++) Assert.Equal(AuthenticatingProxy.Token, await cache.GetAsync(Ct));
         _clock.Advance(TimeSpan.FromSeconds(200));
         var failure = await Assert.ThrowsAsync<CallFailedException>(() => cache.GetAsync(Ct).AsTask());
 
@@ -105,7 +105,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         var token = cache.GetAsync(Ct).AsTask();
         _clock.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(GuardedDoor.Token, await token);
+        Assert.Equal(AuthenticatingProxy.Token, await token);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         await using var client = new RaftLogClient(Options(Oidc));
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct))).ErrorCode);
 
-        _issuer.Body = MockIssuer.Granting(GuardedDoor.Token);
+        _issuer.Body = MockIssuer.Granting(AuthenticatingProxy.Token);
         _clock.Advance(client.Options.RetryBackoffMax);
 
         await client.ConnectAsync(Ct);
@@ -181,7 +181,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
         }
 
         Assert.Empty(issuer.Requests);
-        Assert.Equal(GuardedDoor.Token, await Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = files.CaFile }).GetAsync(Ct));
+        Assert.Equal(AuthenticatingProxy.Token, await Cache(Oidc with { TokenEndpoint = issuer.Url, CaFile = files.CaFile }).GetAsync(Ct));
     }
 
     [Fact]
@@ -208,7 +208,7 @@ public sealed class OidcTests(RaftLogBroker broker) : IAsyncDisposable, IClassFi
 
     private RaftLogClientOptions Options(OidcOptions oidc) => new()
     {
-        BootstrapServers = _door.Address,
+        BootstrapServers = _proxy.Address,
         TimeProvider = _clock,
         LoggerFactory = _logs,
         Sasl = new() { Mechanism = SaslMechanism.OAuthBearer, Oidc = oidc, Extensions = { ["tenant"] = "7" }, AllowUnencryptedSecrets = true },

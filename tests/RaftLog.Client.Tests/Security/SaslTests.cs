@@ -11,24 +11,24 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_logs_in_and_again_before_its_session_ends_on_the_same_connection()
+    public async Task A_client_reauthenticates_on_the_same_connection_before_its_session_expires()
     {
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "PLAIN", SessionLifetime = TimeSpan.FromSeconds(2) };
-        await using var client = new RaftLogClient(Options(door, Plain(GuardedDoor.Password)));
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "PLAIN", SessionLifetime = TimeSpan.FromSeconds(2) };
+        await using var client = new RaftLogClient(Options(proxy, Plain(AuthenticatingProxy.Password)));
         await client.ConnectAsync(Ct);
 
-        await TestCluster.EventuallyAsync(() => door.Logins >= 3);
+        await TestCluster.EventuallyAsync(() => proxy.Logins >= 3);
         await client.ConnectAsync(Ct);
 
-        Assert.Equal(1, door.Connections);
+        Assert.Equal(1, proxy.Connections);
     }
 
     [Fact]
     public async Task A_wrong_password_is_an_error_at_once_that_says_what_to_do_and_keeps_the_secret()
     {
         const string Wrong = "secret but wrong";
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "PLAIN" };
-        var options = Options(door, Plain(Wrong)) with { CallTimeout = TimeSpan.FromHours(1) };
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "PLAIN" };
+        var options = Options(proxy, Plain(Wrong)) with { CallTimeout = TimeSpan.FromHours(1) };
         await using var client = new RaftLogClient(options);
         await using var producer = client.CreateProducer<string, string>();
         await using var reader = client.CreateReader<string, string>("t");
@@ -47,23 +47,23 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
             Assert.DoesNotContain(Wrong, failure.ToString(), StringComparison.Ordinal);
         }
 
-        Assert.InRange(door.Refusals, 5, 10);
+        Assert.InRange(proxy.Refusals, 5, 10);
         Assert.DoesNotContain(Wrong, options.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Records_fail_at_once_when_the_password_is_no_longer_right()
     {
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "OAUTHBEARER" };
-        var token = GuardedDoor.Token;
-        await using var client = new RaftLogClient(Options(door, Bearer(_ => ValueTask.FromResult(token))));
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "OAUTHBEARER" };
+        var token = AuthenticatingProxy.Token;
+        await using var client = new RaftLogClient(Options(proxy, Bearer(_ => ValueTask.FromResult(token))));
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, string>(new() { DeliveryTimeout = TimeSpan.FromHours(1) });
 
         token = "revoked";
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => producer.SendAsync(topic, "k", "v", ct: Ct).AsTask());
-        token = GuardedDoor.Token;
+        token = AuthenticatingProxy.Token;
 
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, failure.ErrorCode);
         Assert.DoesNotContain("revoked", failure.ToString(), StringComparison.Ordinal);
@@ -71,10 +71,10 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     [Fact]
-    public async Task A_mechanism_that_is_not_offered_is_answered_with_those_that_are()
+    public async Task A_mechanism_that_is_not_offered_gets_those_that_are()
     {
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "GSSAPI" };
-        await using var client = new RaftLogClient(Options(door, Plain("p")));
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "GSSAPI" };
+        await using var client = new RaftLogClient(Options(proxy, Plain("p")));
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
 
@@ -83,11 +83,11 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     [Fact]
-    public async Task A_login_where_none_is_asked_for_and_none_where_one_is_are_told_apart()
+    public async Task Unexpected_and_missing_authentication_give_different_errors()
     {
         await using var open = broker.Connect(static o => o.Sasl = Plain("p"));
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "PLAIN" };
-        await using var anonymous = new RaftLogClient(door.Address);
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "PLAIN" };
+        await using var anonymous = new RaftLogClient(proxy.Address);
 
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => open.ConnectAsync(Ct));
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => anonymous.ConnectAsync(Ct));
@@ -99,7 +99,7 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     [Fact]
     public async Task A_token_that_never_comes_is_waited_for_no_longer_than_a_connection()
     {
-        await using var door = new GuardedDoor(broker.Door.Broker!) { Mechanism = "OAUTHBEARER" };
+        await using var proxy = new AuthenticatingProxy(broker.Proxy.Broker!) { Mechanism = "OAUTHBEARER" };
         var (clock, token) = (new FakeTimeProvider(), new TaskCompletionSource<string>());
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var sasl = Bearer(_ =>
@@ -107,13 +107,13 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
             asked.TrySetResult();
             return new ValueTask<string>(token.Task);
         });
-        await using var client = new RaftLogClient(Options(door, sasl) with { ConnectTimeout = TimeSpan.FromSeconds(1), TimeProvider = clock });
+        await using var client = new RaftLogClient(Options(proxy, sasl) with { ConnectTimeout = TimeSpan.FromSeconds(1), TimeProvider = clock });
 
-        var opening = client.ProduceConnections.GetAsync(new BrokerAddress("localhost", door.Port), Ct);
-        await asked.Task.WaitAsync(TestCluster.Patience, Ct);
+        var opening = client.ProduceConnections.GetAsync(new BrokerAddress("localhost", proxy.Port), Ct);
+        await asked.Task.WaitAsync(TestCluster.WaitTimeout, Ct);
         clock.Advance(client.Options.ConnectTimeout);
         var failure = await Assert.ThrowsAsync<CallFailedException>(() => opening);
-        token.SetResult(GuardedDoor.Token);
+        token.SetResult(AuthenticatingProxy.Token);
         await client.ConnectAsync(Ct);
 
         Assert.Equal("Sasl.TokenProvider returned no token within 1 s.", failure.Problem.Detail);
@@ -124,10 +124,10 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     {
         var options = new RaftLogClientOptions { Sasl = Plain("p") with { AllowUnencryptedSecrets = false } };
 
-        var refusal = Assert.Throws<ArgumentException>(() => new RaftLogClient(options));
+        var rejection = Assert.Throws<ArgumentException>(() => new RaftLogClient(options));
         Assert.Throws<ArgumentException>(() => new RaftLogClient(options with { Tls = new() { Enabled = false } }));
 
-        Assert.Contains("set Tls, or set Sasl.AllowUnencryptedSecrets", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("set Tls, or set Sasl.AllowUnencryptedSecrets", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -138,11 +138,11 @@ public class SaslTests(RaftLogBroker broker) : IClassFixture<RaftLogBroker>
     }
 
     private static SaslOptions Plain(string password) => new()
-    { Mechanism = SaslMechanism.Plain, Username = GuardedDoor.Username, Password = password, AllowUnencryptedSecrets = true };
+    { Mechanism = SaslMechanism.Plain, Username = AuthenticatingProxy.Username, Password = password, AllowUnencryptedSecrets = true };
 
     private static SaslOptions Bearer(Func<CancellationToken, ValueTask<string>> provider) =>
         new() { Mechanism = SaslMechanism.OAuthBearer, TokenProvider = provider, Extensions = { ["tenant"] = "7" }, AllowUnencryptedSecrets = true };
 
-    private static RaftLogClientOptions Options(GuardedDoor door, SaslOptions sasl) =>
-        new() { BootstrapServers = door.Address, Sasl = sasl, RetryBackoff = TimeSpan.FromMilliseconds(10) };
+    private static RaftLogClientOptions Options(AuthenticatingProxy proxy, SaslOptions sasl) =>
+        new() { BootstrapServers = proxy.Address, Sasl = sasl, RetryBackoff = TimeSpan.FromMilliseconds(10) };
 }

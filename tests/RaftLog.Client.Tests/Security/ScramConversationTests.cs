@@ -12,7 +12,7 @@ public class ScramConversationTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_client_proves_its_password_and_believes_a_server_that_proves_it_too()
+    public async Task The_client_proves_its_password_and_trusts_a_server_that_proves_it_too()
     {
         var conversation = Begin("user");
 
@@ -28,14 +28,14 @@ public class ScramConversationTests
     [InlineData("v=")]
     [InlineData("")]
     [InlineData("e=other-error")]
-    public void A_server_that_cannot_prove_the_password_is_not_believed(string final)
+    public void A_server_that_cannot_prove_the_password_is_not_trusted(string final)
     {
         var conversation = Begin("user");
         conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(ServerFirst));
 
-        var refusal = Assert.Throws<SaslException>(() => conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(final)));
+        var rejection = Assert.Throws<SaslException>(() => conversation.EvaluateChallenge(Encoding.UTF8.GetBytes(final)));
 
-        Assert.Contains("impostor", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("impostor", rejection.Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -16,8 +16,8 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     [Fact]
     public async Task Records_go_both_ways_over_tls()
     {
-        await using var door = Door("localhost");
-        await using var client = Connect(door, new() { CaFile = _files.CaFile });
+        await using var proxy = Proxy("localhost");
+        await using var client = Connect(proxy, new() { CaFile = _files.CaFile });
         var topic = BrokerUnderTest.NewTopic();
         await client.Admin.CreateTopicAsync(new NewTopic(topic) { Partitions = 1 }, ct: Ct);
         await using var producer = client.CreateProducer<string, byte[]>();
@@ -33,9 +33,9 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     [Fact]
     public async Task A_certificate_for_another_host_is_refused_unless_its_name_is_expected()
     {
-        await using var door = Door("broker.example");
-        await using var client = Connect(door, new() { CaFile = _files.CaFile });
-        await using var informed = Connect(door, new() { CaFile = _files.CaFile, ServerName = "broker.example" });
+        await using var proxy = Proxy("broker.example");
+        await using var client = Connect(proxy, new() { CaFile = _files.CaFile });
+        await using var informed = Connect(proxy, new() { CaFile = _files.CaFile, ServerName = "broker.example" });
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeTopicAsync("t", Ct));
         await informed.ConnectAsync(Ct);
@@ -49,9 +49,9 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     public async Task An_authority_that_is_not_trusted_is_named_and_new_files_count_for_new_connections()
     {
         using var others = new CertificateFolder();
-        await using var door = Door("localhost");
-        await using var machine = Connect(door, new());
-        await using var client = Connect(door, new() { CaFile = others.CaFile });
+        await using var proxy = Proxy("localhost");
+        await using var machine = Connect(proxy, new());
+        await using var client = Connect(proxy, new() { CaFile = others.CaFile });
 
         var byMachine = await Assert.ThrowsAsync<RaftLogException>(() => machine.ConnectAsync(Ct));
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.ConnectAsync(Ct));
@@ -66,7 +66,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     [Fact]
     public async Task A_broker_that_asks_for_a_certificate_gets_it_from_any_kind_of_file()
     {
-        await using var door = Door("localhost", asksForCertificate: true);
+        await using var proxy = Proxy("localhost", asksForCertificate: true);
         var (certificate, key) = _files.IssueEncrypted("encrypted");
 
         foreach (var own in (TlsOptions[])[
@@ -74,12 +74,12 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
             new() { CertificateFile = certificate, KeyFile = key, KeyPassword = CertificateFolder.Password },
             new() { CertificateFile = _files.IssuePkcs12("store"), KeyPassword = CertificateFolder.Password }])
         {
-            await using var client = Connect(door, own with { CaFile = _files.CaFile });
+            await using var client = Connect(proxy, own with { CaFile = _files.CaFile });
             await client.ConnectAsync(Ct);
             Assert.DoesNotContain(CertificateFolder.Password, client.Options.ToString(), StringComparison.Ordinal);
         }
 
-        await using var nobody = Connect(door, new() { CaFile = _files.CaFile });
+        await using var nobody = Connect(proxy, new() { CaFile = _files.CaFile });
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => nobody.ConnectAsync(Ct));
         Assert.Contains("Tls.CertificateFile", failure.Message, StringComparison.Ordinal);
     }
@@ -87,7 +87,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     [Fact]
     public async Task A_certificate_whose_key_is_still_to_be_written_is_read_again()
     {
-        await using var door = Door("localhost", asksForCertificate: true);
+        await using var proxy = Proxy("localhost", asksForCertificate: true);
         var (certificate, key) = _files.IssueEncrypted("renewed");
         var written = await File.ReadAllBytesAsync(key, Ct);
         File.Copy(_files.IssueEncrypted("old").Key, key, overwrite: true);
@@ -95,7 +95,7 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         var pause = TimeSpan.FromMilliseconds(7);
         await using var client = new RaftLogClient(new RaftLogClientOptions
         {
-            BootstrapServers = door.Address,
+            BootstrapServers = proxy.Address,
             Tls = tls,
             RetryBackoff = pause,
             TimeProvider = new ClockWithPauses(pause, () => File.WriteAllBytes(key, written)),
@@ -111,8 +111,8 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     [InlineData("/dev/null", "Tls.CaFile: /dev/null cannot be used: it holds no certificate in PEM form.")]
     public async Task A_file_that_cannot_be_used_is_named(string file, string expected)
     {
-        await using var door = Door("localhost");
-        await using var client = Connect(door, new() { CaFile = file });
+        await using var proxy = Proxy("localhost");
+        await using var client = Connect(proxy, new() { CaFile = file });
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => client.Admin.DescribeTopicAsync("t", Ct));
 
@@ -120,12 +120,12 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
     }
 
     [Fact]
-    public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_told_apart()
+    public async Task Tls_at_a_plain_port_and_none_at_a_port_with_tls_are_distinguished()
     {
-        await using var door = Door("localhost");
-        var options = new RaftLogClientOptions { BootstrapServers = door.Address, ConnectTimeout = TimeSpan.FromSeconds(30) };
+        await using var proxy = Proxy("localhost");
+        var options = new RaftLogClientOptions { BootstrapServers = proxy.Address, ConnectTimeout = TimeSpan.FromSeconds(30) };
         await using var plain = new RaftLogClient(options);
-        await using var secured = new RaftLogClient(options with { BootstrapServers = $"{broker.Door.Broker}", Tls = new() { CaFile = _files.CaFile } });
+        await using var secured = new RaftLogClient(options with { BootstrapServers = $"{broker.Proxy.Broker}", Tls = new() { CaFile = _files.CaFile } });
 
         var tooLittle = await Assert.ThrowsAsync<RaftLogException>(() => plain.ConnectAsync(Ct));
         var tooMuch = await Assert.ThrowsAsync<RaftLogException>(() => secured.ConnectAsync(Ct));
@@ -135,13 +135,13 @@ public sealed class TlsTests(RaftLogBroker broker) : IDisposable, IClassFixture<
         Assert.Contains("the listener may not use TLS", tooMuch.Message, StringComparison.Ordinal);
     }
 
-    private static RaftLogClient Connect(GuardedDoor door, TlsOptions tls) =>
-        new(new RaftLogClientOptions { BootstrapServers = door.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(10) });
+    private static RaftLogClient Connect(AuthenticatingProxy proxy, TlsOptions tls) =>
+        new(new RaftLogClientOptions { BootstrapServers = proxy.Address, Tls = tls, RetryBackoff = TimeSpan.FromMilliseconds(10) });
 
-    private GuardedDoor Door(string host, bool asksForCertificate = false)
+    private AuthenticatingProxy Proxy(string host, bool asksForCertificate = false)
     {
         var file = _files.Issue($"broker-{host}", host);
-        return new GuardedDoor(broker.Door.Broker!, new SslServerAuthenticationOptions
+        return new AuthenticatingProxy(broker.Proxy.Broker!, new SslServerAuthenticationOptions
         {
             ServerCertificate = X509Certificate2.CreateFromPemFile(file, file),
             ClientCertificateRequired = asksForCertificate,

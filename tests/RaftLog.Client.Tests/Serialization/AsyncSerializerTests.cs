@@ -6,7 +6,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Serialization;
 
-public abstract class AsyncSerializerTests : TransactionScene
+public abstract class AsyncSerializerTests : TransactionTestBase
 {
     private static readonly RecordOptions First = new() { Partition = 0 };
 
@@ -100,7 +100,7 @@ public abstract class AsyncSerializerTests : TransactionScene
     {
         await using var client = _broker.Connect(static o => o.MemoryBytesMax = 1000);
         await using var producer = client.CreateProducer(Options);
-        Door.Plan(ApiKey.Produce, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.Produce, Fault.HoldAnswer);
         await EnqueueAsync(producer, new string('x', 470));
         var held = client.Memory.HeldBytes;
 
@@ -109,7 +109,7 @@ public abstract class AsyncSerializerTests : TransactionScene
         await client.Admin.DescribeTopicAsync(Name, Ct); // a round trip, in which the record would be admitted
 
         Assert.Equal((false, held), (waiting.IsCompleted, client.Memory.HeldBytes));
-        Door.LetGo();
+        Proxy.ReleaseHeldResponses();
         Assert.Equal(1, (await await waiting).Offset);
     }
 

@@ -2,7 +2,7 @@ using RaftLog.Client.Tests.Brokers;
 
 namespace RaftLog.Client.Tests.Transactions;
 
-public abstract class ProducerInterfaceTests(BrokerUnderTest broker) : TransactionScene(broker, isV2: true)
+public abstract class ProducerInterfaceTests(BrokerUnderTest broker) : TransactionTestBase(broker, isV2: true)
 {
     [Theory]
     [InlineData(typeof(Producer<string, int>), typeof(IRaftLogProducer<string, int>))]

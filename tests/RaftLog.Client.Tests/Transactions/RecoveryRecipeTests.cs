@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Client.Tests.Transactions;
 
 /// <summary>Runs the guide's recipes for errors that a plain retry does not fix.</summary>
-public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionScene(broker, isV2: true)
+public abstract class RecoveryRecipeTests(BrokerUnderTest broker) : TransactionTestBase(broker, isV2: true)
 {
     [Fact]
     public async Task A_transactional_loop_replaces_an_output_that_is_too_large()

@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 namespace RaftLog.Client.Tests.Transactions;
 
 /// <summary>Consume, transform, produce. The input has the records a, b and c, and each comes in a batch of its own.</summary>
-public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) : TransactionScene(broker, isV2)
+public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) : TransactionTestBase(broker, isV2)
 {
     private string Input => $"{Name}-in";
 
@@ -42,9 +42,9 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     {
         var batch = await FirstAsync(NewConsumer(AckMode.OnNext));
 
-        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(NewProducer(), batch));
+        var rejection = await Assert.ThrowsAsync<InvalidOperationException>(() => CopyAsync(NewProducer(), batch));
 
-        Assert.Contains("Set its AckMode to Transactional", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Set its AckMode to Transactional", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,10 +94,10 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
         var consumer = NewConsumer();
         var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));
         await consumer.DisposeAsync();
-        var asked = Door.Requests[ApiKey.OffsetFetch];
+        var asked = Proxy.Requests[ApiKey.OffsetFetch];
 
         var reading = FirstAsync(NewConsumer());
-        await Waiting.UntilAsync(() => reading.IsCompleted || Door.Requests[ApiKey.OffsetFetch] > asked + 1);
+        await Waiting.UntilAsync(() => reading.IsCompleted || Proxy.Requests[ApiKey.OffsetFetch] > asked + 1);
         Assert.False(reading.IsCompleted);
         await (commits ? transaction.CommitAsync(Ct) : transaction.AbortAsync(Ct));
 
@@ -128,12 +128,12 @@ public abstract class TransactionOffsetTests(BrokerUnderTest broker, bool isV2) 
     {
         var consumer = NewConsumer();
         var transaction = await CopyAsync(NewProducer(), await FirstAsync(consumer));
-        Door.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
         var commit = transaction.CommitAsync(Ct);
         Assert.Equal("a", await ReadSettledAsync());
 
         await NewProducer().InitTransactionsAsync(Ct);
-        Door.CutAll();
+        Proxy.DisconnectAll();
 
         var failure = await Assert.ThrowsAsync<RaftLogException>(() => commit);
         Assert.Equal((true, TransactionOutcome.Unknown), (failure.IsFatal, transaction.Outcome));

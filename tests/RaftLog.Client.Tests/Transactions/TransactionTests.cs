@@ -4,7 +4,7 @@ using RaftLog.Protocol;
 
 namespace RaftLog.Client.Tests.Transactions;
 
-public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : TransactionScene(broker, isV2)
+public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : TransactionTestBase(broker, isV2)
 {
     [Fact]
     public async Task Only_what_is_committed_is_read()
@@ -75,10 +75,10 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     [InlineData(ApiKey.InitProducerId)]
     [InlineData(ApiKey.Produce)]
     [InlineData(ApiKey.EndTxn)]
-    public async Task Lost_requests_and_answers_change_nothing(ApiKey api)
+    public async Task Lost_requests_and_responses_change_nothing(ApiKey api)
     {
         var producer = NewProducer();
-        Door.Plan(api, Fault.CutBeforeRequest, Fault.CutBeforeAnswer);
+        Proxy.Plan(api, Fault.CutBeforeRequest, Fault.CutBeforeAnswer);
 
         await CommitAsync(producer, "a", "b");
         await CommitAsync(producer, "c", "d");
@@ -91,7 +91,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     {
         var producer = NewProducer();
         var first = await WriteAsync(producer, "a");
-        Door.Plan(ApiKey.EndTxn, Fault.CutBeforeRequest);
+        Proxy.Plan(ApiKey.EndTxn, Fault.CutBeforeRequest);
 
         await first.CommitAsync(Ct);
 
@@ -105,7 +105,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         var producer = NewProducer();
         var transaction = await WriteAsync(producer, "a", "b");
         using var impatience = new CancellationTokenSource();
-        Door.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
+        Proxy.Plan(ApiKey.EndTxn, Fault.HoldAnswer);
 
         var commit = transaction.CommitAsync(impatience.Token);
         await impatience.CancelAsync();
@@ -114,7 +114,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
         await transaction.DisposeAsync();
         var next = CommitAsync(producer, "c");
         Assert.Equal(TransactionOutcome.Unknown, transaction.Outcome);
-        Door.LetGo();
+        Proxy.ReleaseHeldResponses();
         await next;
 
         Assert.Equal(TransactionOutcome.Committed, transaction.Outcome);
@@ -122,7 +122,7 @@ public abstract class TransactionTests(BrokerUnderTest broker, bool isV2) : Tran
     }
 
     [Fact]
-    public async Task A_fenced_producer_is_told_so_and_does_not_disturb_its_successor()
+    public async Task A_fenced_producer_gets_an_error_and_does_not_disturb_its_successor()
     {
         var zombie = NewProducer();
         var left = await WriteAsync(zombie, "x", "y");

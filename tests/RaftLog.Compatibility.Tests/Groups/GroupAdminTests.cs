@@ -40,8 +40,8 @@ public sealed class GroupAdminTests(QuickGroupsBroker quick) : IClassFixture<Qui
         using (var member = new GroupClient(Bootstrap, "altered-group", "altered"))
         {
             await GroupClient.UntilAsync("all is read", () => member.Read.Count == 10);
-            var refused = await Assert.ThrowsAsync<AlterConsumerGroupOffsetsException>(() => AlterAsync(admin, 3));
-            Assert.Equal(ErrorCode.UnknownMemberId, refused.Results[0].Partitions[0].Error.Code);
+            var rejected = await Assert.ThrowsAsync<AlterConsumerGroupOffsetsException>(() => AlterAsync(admin, 3));
+            Assert.Equal(ErrorCode.UnknownMemberId, rejected.Results[0].Partitions[0].Error.Code);
             var kept = await Assert.ThrowsAsync<DeleteGroupsException>(() => admin.DeleteGroupsAsync(["altered-group"]));
             Assert.Equal(ErrorCode.NonEmptyGroup, kept.Results[0].Error.Code);
         }

@@ -107,7 +107,7 @@ public class ConfigDefinitionTests
     [InlineData("compression.gzip.level", "-1")]
     [InlineData("retention.ms", "-1")]
     [InlineData("segment.bytes", "65536")]
-    public void What_kafka_takes_is_taken(string name, string value)
+    public void Values_that_Kafka_accepts_are_accepted(string name, string value)
     {
         Assert.Null(TopicConfigs.Registry.Find(name)!.Check(value));
     }

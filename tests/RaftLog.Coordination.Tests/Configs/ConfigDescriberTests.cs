@@ -137,7 +137,7 @@ public class ConfigDescriberTests
     [InlineData(ConfigResourceType.Broker, "x", ErrorCode.InvalidRequest, "Broker id must be an integer, but it is: x")]
     [InlineData(ConfigResourceType.Broker, "2", ErrorCode.InvalidRequest, "Unexpected broker id, expected 1 or empty string, but received 2")]
     [InlineData((ConfigResourceType)99, "x", ErrorCode.InvalidRequest, "Unsupported resource type: 99")]
-    public void What_cannot_be_described_says_why(ConfigResourceType type, string name, ErrorCode error, string text)
+    public void A_failed_describe_reports_the_reason(ConfigResourceType type, string name, ErrorCode error, string text)
     {
         var description = Describe(WithTopic(), new(type, name), null);
 

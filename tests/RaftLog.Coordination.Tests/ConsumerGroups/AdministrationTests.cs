@@ -10,7 +10,7 @@ public sealed class AdministrationTests
     [Fact]
     public void A_stable_group_shows_what_members_said_and_got()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2, topic: "orders");
 
         var described = bench.Describe();
@@ -18,14 +18,14 @@ public sealed class AdministrationTests
         Assert.Equal(("Stable", "consumer", "range"), (described.GroupState, described.ProtocolType, described.ProtocolData));
         Assert.Equal(members, described.Members.Select(static member => member.MemberId));
         Assert.Equal(("client", "/10.0.0.7"), (described.Members[0].ClientId, described.Members[0].ClientHost));
-        Assert.Equal(GroupBench.Subscription("orders"), described.Members[1].MemberMetadata.ToArray());
+        Assert.Equal(GroupHarness.Subscription("orders"), described.Members[1].MemberMetadata.ToArray());
         Assert.Equal("part-1", Encoding.ASCII.GetString(described.Members[1].MemberAssignment.Span));
     }
 
     [Fact]
     public void A_group_in_a_rebalance_shows_members_without_what_is_not_in_force()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         bench.Join(members[0]);
 
@@ -38,7 +38,7 @@ public sealed class AdministrationTests
     [Fact]
     public void An_unknown_group_is_dead_and_not_found()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var described = bench.Describe();
         Assert.Equal(("Dead", ErrorCode.GroupIdNotFound, "Group g not found."), (described.GroupState, described.ErrorCode, described.ErrorMessage));
@@ -47,7 +47,7 @@ public sealed class AdministrationTests
     [Fact]
     public void Lists_groups_with_state_and_type()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.StableGroup();
         bench.Join(group: "other");
 
@@ -61,7 +61,7 @@ public sealed class AdministrationTests
     [Fact]
     public void Only_a_group_without_members_is_deleted_and_its_offsets_with_it()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.Delete());
         var members = bench.StableGroup();
         bench.Commit(1, members[0], 1);
@@ -72,13 +72,13 @@ public sealed class AdministrationTests
 
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.Describe().ErrorCode);
         Assert.Equal(-1, bench.FetchOne().CommittedOffset);
-        Assert.Empty(GroupBench.StoredBytes(bench.Load()));
+        Assert.Empty(GroupHarness.StoredBytes(bench.Load()));
     }
 
     [Fact]
     public void A_deleted_group_may_begin_anew()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.StableGroup();
         bench.Advance(10_000);
         bench.Delete();
@@ -91,15 +91,15 @@ public sealed class AdministrationTests
     [Fact]
     public void A_compacted_log_makes_the_same_state_again()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         for (var i = 0; i < 100; i++) bench.Commit(i, members[0], 1, partition: i % 3);
-        var before = GroupBench.StoredBytes(bench.Machine);
+        var before = GroupHarness.StoredBytes(bench.Machine);
 
         var compacted = bench.Load(compactedEnd: bench.Log.Count);
 
         Assert.Equal(4, before.Count);
-        Assert.Equal(before, GroupBench.StoredBytes(compacted));
+        Assert.Equal(before, GroupHarness.StoredBytes(compacted));
     }
 
     [Theory]

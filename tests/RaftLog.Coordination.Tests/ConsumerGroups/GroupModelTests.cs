@@ -20,17 +20,17 @@ public sealed class GroupModelTests
     public void The_machine_and_the_model_agree_on_every_life_of_a_group() =>
         Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9], Gen.Int[1, 97]).Array[1, Steps].ForAll(static steps =>
         {
-            var life = new Life();
+            var life = new GroupModelRun();
             foreach (var (kind, which, jitterMs) in steps) life.Step(kind, which, jitterMs);
             life.Failover();
         }, runs: 200);
 
     /// <summary>One life, in both worlds.</summary>
-    private sealed class Life
+    private sealed class GroupModelRun
     {
-        private readonly GroupBench _bench = new(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
+        private readonly GroupHarness _bench = new(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
         private readonly GroupModel _model = new();
-        private readonly List<(Asked Asked, Expected Expected)> _waiting = [];
+        private readonly List<(RecordedRequest Asked, Expected Expected)> _waiting = [];
         private readonly List<string> _everSeen = ["stranger"];
         private long _committed;
 
@@ -140,7 +140,7 @@ public sealed class GroupModelTests
 
         private void Sync(int which)
         {
-            if (_bench.Machine.Find(GroupBench.Group) is not ClassicGroup) return;
+            if (_bench.Machine.Find(GroupHarness.Group) is not ClassicGroup) return;
             Sync(which < 4 && _model.Leader is { } leader ? leader : Pick(which), _model.Generation - (which == 9 ? 1 : 0));
         }
 
@@ -212,7 +212,7 @@ public sealed class GroupModelTests
             _waiting.RemoveAll(static pair => pair.Asked.IsAnswered);
             foreach (var partition in Enumerable.Range(0, 3))
                 Assert.Equal(_model.Offsets.GetValueOrDefault(partition, -1), _bench.FetchOne(partition: partition).CommittedOffset);
-            if (_bench.Machine.Find(GroupBench.Group) is not ClassicGroup group)
+            if (_bench.Machine.Find(GroupHarness.Group) is not ClassicGroup group)
             {
                 Assert.False(_model.Exists);
                 return;
@@ -230,7 +230,7 @@ public sealed class GroupModelTests
             Assert.Equal(_model.Pending.Keys, group.PendingMembers.Order(StringComparer.Ordinal));
         }
 
-        private static JoinGroupRequest Request(string id, string? instance, string topic) => GroupBench.JoinRequest(
+        private static JoinGroupRequest Request(string id, string? instance, string topic) => GroupHarness.JoinRequest(
             id, instance, topic: topic, sessionMs: (int)GroupModel.SessionMs, rebalanceMs: (int)GroupModel.RebalanceMs);
     }
 }

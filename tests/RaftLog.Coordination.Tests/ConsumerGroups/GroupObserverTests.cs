@@ -6,7 +6,7 @@ namespace RaftLog.Coordination.Tests.ConsumerGroups;
 /// <summary>What operators are told of a group's life, in both protocols.</summary>
 public sealed class GroupObserverTests
 {
-    private readonly GroupBench _bench = new();
+    private readonly GroupHarness _bench = new();
 
     [Fact]
     public void A_classic_group_tells_who_comes_why_it_rebalances_and_when_that_is_over()
@@ -17,7 +17,7 @@ public sealed class GroupObserverTests
     }
 
     [Fact]
-    public void A_classic_group_tells_who_was_not_heard_from_and_for_how_long()
+    public void A_classic_group_reports_which_member_missed_heartbeats_and_for_how_long()
     {
         _bench.StableGroup();
         _bench.Told.Clear();
@@ -34,7 +34,7 @@ public sealed class GroupObserverTests
         _bench.Told.Clear();
         var request = new LeaveGroupRequest
         {
-            GroupId = GroupBench.Group,
+            GroupId = GroupHarness.Group,
             Members = [new LeaveGroupRequest.MemberIdentity { MemberId = ids[1], Reason = ", poll timeout" }],
         };
 

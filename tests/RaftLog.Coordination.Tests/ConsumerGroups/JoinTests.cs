@@ -11,7 +11,7 @@ public sealed class JoinTests
     [Fact]
     public void First_join_of_version_4_and_above_gets_an_id_and_has_to_come_back_with_it()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var first = bench.Join(version: 4);
 
@@ -30,12 +30,12 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Without_an_initial_delay_the_first_member_has_its_generation_in_the_answer_to_its_join()
+    public void Without_an_initial_delay_the_first_member_has_its_generation_in_the_response_to_its_join()
     {
-        var bench = new GroupBench(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
+        var bench = new GroupHarness(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
         var memberId = bench.Join().Join.MemberId;
 
-        var decision = bench.Machine.DecideJoin(new GroupCaller(new Asked(), 9, "client", "/10.0.0.7"), GroupBench.JoinRequest(memberId), bench.Now);
+        var decision = bench.Machine.DecideJoin(new GroupCaller(new RecordedRequest(), 9, "client", "/10.0.0.7"), GroupHarness.JoinRequest(memberId), bench.Now);
 
         Assert.Equal(1, Assert.IsType<JoinGroupResponse>(Assert.Single(decision.Responses).Response).GenerationId);
     }
@@ -43,7 +43,7 @@ public sealed class JoinTests
     [Fact]
     public void Join_below_version_4_takes_part_at_once()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var join = bench.Join(version: 3);
         bench.Advance(3000);
@@ -55,7 +55,7 @@ public sealed class JoinTests
     [Fact]
     public void A_new_group_exists_from_its_first_contact_on_and_survives_a_failover_empty()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         bench.Join();
         bench.Failover();
@@ -64,9 +64,9 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void First_rebalance_waits_in_steps_while_members_come_and_never_longer_than_they_are_patient()
+    public void First_rebalance_is_extended_while_members_join_but_not_beyond_the_rebalance_timeout()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (_, first) = bench.JoinTwice(rebalanceMs: 8000);
 
         bench.Advance(2900);
@@ -84,7 +84,7 @@ public sealed class JoinTests
     [Fact]
     public void First_rebalance_ends_after_one_delay_when_nobody_else_comes()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (_, join) = bench.JoinTwice();
 
         bench.Advance(2999);
@@ -95,9 +95,9 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Without_a_delay_the_first_member_is_answered_at_once()
+    public void Without_a_delay_the_first_member_gets_a_response_at_once()
     {
-        var bench = new GroupBench(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
+        var bench = new GroupHarness(new CoordinatorSettings { InitialRebalanceDelayMs = 0 });
 
         var (_, join) = bench.JoinTwice();
 
@@ -109,16 +109,16 @@ public sealed class JoinTests
     [InlineData(1_800_001)]
     public void Session_timeouts_out_of_bounds_are_refused(int sessionMs)
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.InvalidSessionTimeout, bench.Join(sessionMs: sessionMs).Join.ErrorCode);
-        Assert.Null(bench.Machine.Find(GroupBench.Group));
+        Assert.Null(bench.Machine.Find(GroupHarness.Group));
     }
 
     [Fact]
     public void Empty_group_ids_are_refused()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.InvalidGroupId, bench.Join(group: "").Join.ErrorCode);
     }
@@ -126,7 +126,7 @@ public sealed class JoinTests
     [Fact]
     public void Member_ids_nobody_was_given_are_unknown()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.UnknownMemberId, bench.Join("stranger").Join.ErrorCode);
         bench.StableGroup();
@@ -136,7 +136,7 @@ public sealed class JoinTests
     [Fact]
     public void Protocols_without_one_in_common_or_of_another_type_are_inconsistent()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.StableGroup();
 
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, bench.Join(protocols: ["sticky"]).Join.ErrorCode);
@@ -148,7 +148,7 @@ public sealed class JoinTests
     [Fact]
     public void An_empty_group_takes_members_of_any_type_but_none()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, bench.Join(type: "").Join.ErrorCode);
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, bench.Join(protocols: []).Join.ErrorCode);
@@ -158,7 +158,7 @@ public sealed class JoinTests
     [Fact]
     public void The_protocol_most_members_prefer_among_the_common_ones_is_chosen()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var (_, first) = bench.JoinTwice(protocols: ["a", "b", "c"]);
         bench.JoinTwice(protocols: ["c", "b"]);
@@ -169,9 +169,9 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Only_the_leader_is_told_who_the_members_are_and_what_they_said()
+    public void Only_the_leader_receives_the_members_and_their_metadata()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, first) = bench.JoinTwice(topic: "one");
         var (follower, second) = bench.JoinTwice(topic: "two");
 
@@ -180,13 +180,13 @@ public sealed class JoinTests
         Assert.Empty(second.Join.Members);
         Assert.Equal(leader, second.Join.Leader);
         Assert.Equal([leader, follower], first.Join.Members.Select(static member => member.MemberId));
-        Assert.Equal(GroupBench.Subscription("two"), first.Join.Members[1].Metadata.ToArray());
+        Assert.Equal(GroupHarness.Subscription("two"), first.Join.Members[1].Metadata.ToArray());
     }
 
     [Fact]
     public void A_pending_id_that_never_comes_back_holds_a_rebalance_up_for_its_session_timeout_only()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(1);
         bench.Join(sessionMs: 7000);
         var rejoin = bench.Join(members[0]);
@@ -201,7 +201,7 @@ public sealed class JoinTests
     [Fact]
     public void Members_that_do_not_rejoin_within_the_rebalance_timeout_are_dropped()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         var (joined, join) = bench.JoinTwice(rebalanceMs: 5000, sessionMs: 120_000);
         bench.Advance(1);
@@ -218,7 +218,7 @@ public sealed class JoinTests
     [Fact]
     public void A_rejoining_leader_starts_a_rebalance_and_stays_leader()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
 
         var leader = bench.Join(members[0]);
@@ -231,9 +231,9 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_follower_that_rejoins_unchanged_is_told_the_present_generation()
+    public void A_follower_that_rejoins_unchanged_receives_the_present_generation()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
 
         var again = bench.Join(members[1]);
@@ -246,7 +246,7 @@ public sealed class JoinTests
     [Fact]
     public void A_follower_that_changed_its_subscription_starts_a_rebalance()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
 
         var again = bench.Join(members[1], topic: "other");
@@ -256,9 +256,9 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void A_lost_answer_is_repeated_without_a_new_generation()
+    public void A_lost_response_is_repeated_without_a_new_generation()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice();
         var (follower, _) = bench.JoinTwice();
         bench.Advance(9000);
@@ -276,7 +276,7 @@ public sealed class JoinTests
     [Fact]
     public void A_changed_subscription_before_the_assignment_starts_over_and_fails_the_syncs_that_wait()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice();
         var (follower, _) = bench.JoinTwice();
         bench.Advance(9000);
@@ -291,7 +291,7 @@ public sealed class JoinTests
     [Fact]
     public void A_second_join_of_a_member_ends_the_first()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         var first = bench.Join(members[0]);
 
@@ -304,7 +304,7 @@ public sealed class JoinTests
     [Fact]
     public void A_new_member_that_waits_for_five_minutes_is_dropped()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(1);
         var (_, join) = bench.JoinTwice(rebalanceMs: 400_000, sessionMs: 1_000_000);
 
@@ -318,7 +318,7 @@ public sealed class JoinTests
     [Fact]
     public void Group_max_size_turns_the_newcomer_away()
     {
-        var bench = new GroupBench(new CoordinatorSettings { MembersMax = 2 });
+        var bench = new GroupHarness(new CoordinatorSettings { MembersMax = 2 });
         bench.StableGroup(2);
 
         var join = bench.Join();
@@ -330,9 +330,9 @@ public sealed class JoinTests
     [Fact]
     public void A_group_over_a_lowered_limit_rebalances_when_loaded_and_shrinks()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(3);
-        var small = new GroupBench(new CoordinatorSettings { MembersMax = 2 });
+        var small = new GroupHarness(new CoordinatorSettings { MembersMax = 2 });
         foreach (var (key, value) in bench.Log) small.Take(key, value);
 
         small.Failover();
@@ -349,14 +349,14 @@ public sealed class JoinTests
     [Fact]
     public void Version_0_has_one_timeout_for_both_purposes()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         bench.Join(rebalanceMs: -1, sessionMs: 7000, version: 0);
 
         Assert.Equal(7000, bench.Live.RebalanceTimeoutMs);
     }
 
-    private static void KeepAlive(GroupBench bench, string[] members, long ms)
+    private static void KeepAlive(GroupHarness bench, string[] members, long ms)
     {
         for (var left = ms; left > 0; left -= 3000)
         {

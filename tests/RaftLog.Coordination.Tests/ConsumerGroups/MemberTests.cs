@@ -12,7 +12,7 @@ public sealed class MemberTests
     [Fact]
     public void Followers_wait_for_the_leaders_assignment_which_is_stored_first()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice();
         var (follower, _) = bench.JoinTwice();
         bench.Advance(9000);
@@ -32,7 +32,7 @@ public sealed class MemberTests
     [Fact]
     public void A_member_the_leader_forgot_gets_an_empty_assignment()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice();
         var (follower, _) = bench.JoinTwice();
         bench.Advance(9000);
@@ -45,7 +45,7 @@ public sealed class MemberTests
     [Fact]
     public void Sync_in_a_stable_group_returns_the_assignment_also_after_a_failover()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
 
         bench.Failover();
@@ -56,7 +56,7 @@ public sealed class MemberTests
     [Fact]
     public void Sync_is_judged_by_member_generation_and_protocol()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
 
         Assert.Equal(ErrorCode.UnknownMemberId, bench.Sync("stranger", 1).Sync.ErrorCode);
@@ -70,7 +70,7 @@ public sealed class MemberTests
     [Fact]
     public void Sync_during_a_rebalance_sends_the_member_back_to_join()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         bench.Join(members[0]);
 
@@ -80,7 +80,7 @@ public sealed class MemberTests
     [Fact]
     public void Members_that_joined_and_never_fetch_their_assignment_are_dropped_after_the_rebalance_timeout()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var (leader, _) = bench.JoinTwice(rebalanceMs: 20_000, sessionMs: 100_000);
         var (silent, _) = bench.JoinTwice(rebalanceMs: 20_000, sessionMs: 100_000);
         bench.Advance(6000);
@@ -97,7 +97,7 @@ public sealed class MemberTests
     [Fact]
     public void An_assignment_too_large_to_be_stored_fails_everybody_and_starts_over()
     {
-        var bench = new GroupBench(new CoordinatorSettings { RecordBytesMax = 400 });
+        var bench = new GroupHarness(new CoordinatorSettings { RecordBytesMax = 400 });
         var (leader, _) = bench.JoinTwice();
         bench.Advance(3000);
 
@@ -109,9 +109,9 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Heartbeats_answer_by_state_member_and_generation()
+    public void Heartbeat_responses_depend_on_state_member_and_generation()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         Assert.Equal(ErrorCode.UnknownMemberId, bench.Heartbeat("nobody", 1));
         var (leader, _) = bench.JoinTwice();
         bench.Advance(3000);
@@ -128,7 +128,7 @@ public sealed class MemberTests
     [Fact]
     public void A_silent_member_is_dropped_after_its_session_timeout_and_the_others_rebalance()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         bench.Heartbeat(members[0], 1);
         bench.Heartbeat(members[1], 1);
@@ -146,7 +146,7 @@ public sealed class MemberTests
     [Fact]
     public void The_last_member_gone_leaves_an_empty_group_of_the_next_generation()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.StableGroup();
 
         bench.Advance(10_000);
@@ -157,9 +157,9 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Members_that_wait_for_an_answer_do_not_expire()
+    public void Members_that_wait_for_a_response_do_not_expire()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         var join = bench.Join(members[0]);
 
@@ -177,7 +177,7 @@ public sealed class MemberTests
     [Fact]
     public void A_commit_keeps_the_session_alive()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
 
         bench.Advance(9000);
@@ -190,7 +190,7 @@ public sealed class MemberTests
     [Fact]
     public void After_a_failover_members_get_a_whole_session_timeout_anew()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
         bench.Advance(9000);
 
@@ -203,9 +203,9 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Leave_answers_for_each_member_and_rebalances_once()
+    public void Leave_responds_for_each_member_and_rebalances_once()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(3);
         var rebalances = bench.Rebalances.Count;
 
@@ -220,9 +220,9 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Leave_below_version_3_names_one_member_and_answers_at_the_top()
+    public void Leave_below_version_3_names_one_member_and_responds_at_the_top()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
 
         Assert.Equal(ErrorCode.UnknownMemberId, LeaveOld(bench, "stranger").ErrorCode);
@@ -236,7 +236,7 @@ public sealed class MemberTests
     [Fact]
     public void A_pending_member_may_leave()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var pending = bench.Join().Join.MemberId;
 
         Assert.Equal(ErrorCode.None, Assert.Single(bench.Leave((pending, null)).Members).ErrorCode);
@@ -246,7 +246,7 @@ public sealed class MemberTests
     [Fact]
     public void Leaving_during_a_rebalance_completes_it_when_everybody_else_has_joined()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         var join = bench.Join(members[0]);
 
@@ -255,16 +255,16 @@ public sealed class MemberTests
         Assert.Equal(members[0], Assert.Single(join.Join.Members).MemberId);
     }
 
-    private static ErrorCode Sync(GroupBench bench, string memberId, string? type, string? name, short version = 5) =>
+    private static ErrorCode Sync(GroupHarness bench, string memberId, string? type, string? name, short version = 5) =>
         bench.Ask(
             caller => bench.Machine.DecideSync(
                 caller,
-                new SyncGroupRequest { GroupId = GroupBench.Group, MemberId = memberId, GenerationId = 1, ProtocolType = type, ProtocolName = name },
+                new SyncGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId, GenerationId = 1, ProtocolType = type, ProtocolName = name },
                 bench.Now),
             version).Sync.ErrorCode;
 
-    private static LeaveGroupResponse LeaveOld(GroupBench bench, string memberId) =>
+    private static LeaveGroupResponse LeaveOld(GroupHarness bench, string memberId) =>
         bench.Ask(
-            caller => bench.Machine.DecideLeave(caller, new LeaveGroupRequest { GroupId = GroupBench.Group, MemberId = memberId }, bench.Now),
+            caller => bench.Machine.DecideLeave(caller, new LeaveGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId }, bench.Now),
             version: 2).Is<LeaveGroupResponse>();
 }

@@ -12,7 +12,7 @@ public sealed class OffsetTests
     [Fact]
     public void A_commit_without_a_group_makes_one_that_only_keeps_offsets()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.None, bench.Commit(42, metadata: "mine"));
         bench.Failover();
@@ -25,16 +25,16 @@ public sealed class OffsetTests
     [Fact]
     public void A_generation_of_an_unknown_group_is_not_found()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.Commit(1, "m", 1));
-        Assert.Null(bench.Machine.Find(GroupBench.Group));
+        Assert.Null(bench.Machine.Find(GroupHarness.Group));
     }
 
     [Fact]
     public void Members_commit_in_their_generation_and_nobody_else_does()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
 
         Assert.Equal(ErrorCode.None, bench.Commit(1, members[0], 1));
@@ -48,7 +48,7 @@ public sealed class OffsetTests
     [Fact]
     public void Members_may_commit_while_a_rebalance_is_prepared_but_not_while_it_completes()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(2);
         bench.Join(members[0]);
 
@@ -62,7 +62,7 @@ public sealed class OffsetTests
     [Fact]
     public void Anybody_may_commit_to_a_group_that_has_become_empty()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.StableGroup();
         bench.Advance(10_000);
 
@@ -73,7 +73,7 @@ public sealed class OffsetTests
     [Fact]
     public void Metadata_longer_than_allowed_is_refused()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         Assert.Equal(ErrorCode.None, bench.Commit(1, metadata: new string('m', 4096)));
         Assert.Equal(ErrorCode.OffsetMetadataTooLarge, bench.Commit(2, metadata: new string('m', 4097)));
@@ -83,7 +83,7 @@ public sealed class OffsetTests
     [Fact]
     public void Offsets_are_stored_as_given()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         bench.Commit(-1);
         Assert.Equal((-1L, ErrorCode.None), (bench.FetchOne().CommittedOffset, bench.FetchOne().ErrorCode));
@@ -92,9 +92,9 @@ public sealed class OffsetTests
     }
 
     [Fact]
-    public void What_was_never_committed_is_minus_one_without_an_error()
+    public void An_offset_that_was_never_committed_is_minus_one_without_an_error()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var row = bench.FetchOne("nothing", 3);
 
@@ -104,7 +104,7 @@ public sealed class OffsetTests
     [Fact]
     public void All_topics_are_everything_committed_and_an_empty_list_is_nothing()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Commit(1, topic: "b");
         bench.Commit(2, topic: "a", partition: 1);
         bench.Commit(3, topic: "a");
@@ -119,7 +119,7 @@ public sealed class OffsetTests
     [Fact]
     public void Offsets_of_a_group_without_members_expire_counted_from_when_it_lost_the_last()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
         bench.Commit(1, members[0], 1);
         bench.Advance(10_000);
@@ -130,14 +130,14 @@ public sealed class OffsetTests
         bench.Advance(600_000);
 
         Assert.Equal(-1, bench.FetchOne().CommittedOffset);
-        Assert.Null(bench.Machine.Find(GroupBench.Group));
-        Assert.Empty(GroupBench.StoredBytes(bench.Load()));
+        Assert.Null(bench.Machine.Find(GroupHarness.Group));
+        Assert.Empty(GroupHarness.StoredBytes(bench.Load()));
     }
 
     [Fact]
     public void The_count_survives_a_failover()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup();
         bench.Commit(1, members[0], 1);
         bench.Advance(10_000);
@@ -152,7 +152,7 @@ public sealed class OffsetTests
     [Fact]
     public void Offsets_of_clients_without_a_group_expire_from_their_commit()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Commit(1);
         bench.Advance(WeekMs / 2);
         bench.Commit(2, topic: "later");
@@ -162,13 +162,13 @@ public sealed class OffsetTests
         Assert.Equal(-1, bench.FetchOne().CommittedOffset);
         Assert.Equal(2, bench.FetchOne("later").CommittedOffset);
         bench.Advance(WeekMs);
-        Assert.Null(bench.Machine.Find(GroupBench.Group));
+        Assert.Null(bench.Machine.Find(GroupHarness.Group));
     }
 
     [Fact]
     public void Nothing_expires_while_the_date_has_jumped()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Commit(1);
         bench.JumpMs = 52 * WeekMs;
         bench.Advance(2 * bench.Settings.RetentionCheckMs);
@@ -181,7 +181,7 @@ public sealed class OffsetTests
     [Fact]
     public void Members_keep_the_offsets_of_topics_they_read_and_lose_others()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(topic: "read");
         bench.Commit(1, members[0], 1, topic: "read");
         bench.Commit(2, members[0], 1, topic: "left");
@@ -199,7 +199,7 @@ public sealed class OffsetTests
     [Fact]
     public void A_retention_of_its_own_wins_over_the_brokers()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Commit(1, retentionMs: 60_000, version: 4);
 
         bench.Failover();
@@ -213,7 +213,7 @@ public sealed class OffsetTests
     [Fact]
     public void Deleting_offsets_spares_topics_that_members_read()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var members = bench.StableGroup(topic: "read");
         bench.Commit(1, members[0], 1, topic: "read");
         bench.Commit(2, members[0], 1, topic: "left");
@@ -230,7 +230,7 @@ public sealed class OffsetTests
     [Fact]
     public void Deleting_offsets_needs_a_group_that_has_no_members_or_is_one_of_consumers()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.DeleteOffset("t").ErrorCode);
 
         bench.Join(type: "connect", version: 3);
@@ -241,7 +241,7 @@ public sealed class OffsetTests
     [Fact]
     public void Deleted_topics_take_their_offsets_with_them_and_not_those_of_their_successors()
     {
-        var bench = new GroupBench { Topics = TopicsOf(("gone", 0), ("again", 0), ("kept", 0)) };
+        var bench = new GroupHarness { Topics = TopicsOf(("gone", 0), ("again", 0), ("kept", 0)) };
         bench.Commit(1, topic: "gone");
         bench.Commit(2, topic: "again");
         bench.Commit(3, topic: "kept");
@@ -257,7 +257,7 @@ public sealed class OffsetTests
     [Fact]
     public void Offsets_whose_topic_is_not_known_go_with_its_name()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Commit(1, topic: "gone");
         bench.Commit(2, topic: "kept");
 
@@ -270,7 +270,7 @@ public sealed class OffsetTests
     [Fact]
     public void An_offset_of_a_former_topic_of_the_name_counts_for_nobody_and_is_forgotten_soon()
     {
-        var bench = new GroupBench { Topics = TopicsOf(("t", 0), ("u", 0)) };
+        var bench = new GroupHarness { Topics = TopicsOf(("t", 0), ("u", 0)) };
         var members = bench.StableGroup();
         bench.Commit(100, members[0], 1);
         bench.Commit(7, members[0], 1, topic: "u");
@@ -289,7 +289,7 @@ public sealed class OffsetTests
     [Fact]
     public void An_offset_of_a_topic_that_is_not_there_stays()
     {
-        var bench = new GroupBench { Topics = TopicsOf(("t", 0)) };
+        var bench = new GroupHarness { Topics = TopicsOf(("t", 0)) };
         bench.Commit(100);
         bench.Topics = TopicsOf();
 

@@ -11,7 +11,7 @@ public sealed class StaticMemberTests
     [Fact]
     public void A_static_member_joins_without_asking_for_an_id_first()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
 
         var join = bench.Join(instanceId: "i1");
         bench.Advance(3000);
@@ -48,7 +48,7 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
-    public void A_restarted_leader_of_version_9_is_told_everything_but_to_assign()
+    public void A_restarted_leader_of_version_9_gets_the_full_response_with_skip_assignment()
     {
         var (bench, _, _) = TwoStatic();
 
@@ -60,7 +60,7 @@ public sealed class StaticMemberTests
     }
 
     [Fact]
-    public void A_restarted_leader_of_an_older_version_is_not_told_that_it_leads()
+    public void A_restarted_leader_of_an_older_version_is_not_named_as_leader()
     {
         var (bench, leader, _) = TwoStatic();
 
@@ -75,7 +75,7 @@ public sealed class StaticMemberTests
     [Fact]
     public void A_restart_that_would_change_the_protocol_rebalances()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Join(instanceId: "i1", protocols: ["a", "b"]);
         var second = bench.Join(instanceId: "i2", protocols: ["a", "b"]);
         bench.Advance(9000);
@@ -91,7 +91,7 @@ public sealed class StaticMemberTests
     [Fact]
     public void A_restart_before_the_assignment_starts_the_rebalance_over()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         bench.Join(instanceId: "i1");
         var second = bench.Join(instanceId: "i2");
         bench.Advance(9000);
@@ -108,7 +108,7 @@ public sealed class StaticMemberTests
     [Fact]
     public void The_former_self_that_still_waits_to_join_is_fenced()
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var first = bench.Join(instanceId: "i1");
 
         var second = bench.Join(instanceId: "i1");
@@ -154,9 +154,9 @@ public sealed class StaticMemberTests
         Assert.Null(bench.Live.FindStatic("i2"));
     }
 
-    private static (GroupBench Bench, string Leader, string Follower) TwoStatic(int sessionMs = 10_000, int rebalanceMs = 60_000)
+    private static (GroupHarness Bench, string Leader, string Follower) TwoStatic(int sessionMs = 10_000, int rebalanceMs = 60_000)
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         var first = bench.Join(instanceId: "i1", sessionMs: sessionMs, rebalanceMs: rebalanceMs);
         var second = bench.Join(instanceId: "i2", sessionMs: sessionMs, rebalanceMs: rebalanceMs);
         bench.Advance(6000);

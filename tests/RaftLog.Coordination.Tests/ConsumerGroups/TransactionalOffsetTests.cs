@@ -11,7 +11,7 @@ public sealed class TransactionalOffsetTests
     private const long Producer = 7;
     private const long MonthMs = 30 * 86_400_000L;
 
-    private readonly GroupBench _bench = new();
+    private readonly GroupHarness _bench = new();
 
     [Theory]
     [InlineData(true, 10)]
@@ -35,7 +35,7 @@ public sealed class TransactionalOffsetTests
     [Fact]
     public void The_last_record_that_counts_wins_in_whatever_order_markers_come() => Gen.Select(Gen.Int[0, 6], Gen.Int[1, 2]).Array[1, 30].ForAll(static steps =>
     {
-        var bench = new GroupBench();
+        var bench = new GroupHarness();
         List<(long Position, int OpenIn)> sent = [(-1, 0)];
         foreach (var (position, (step, producer)) in steps.Index())
         {
@@ -119,7 +119,7 @@ public sealed class TransactionalOffsetTests
 
         _bench.EndTransaction(Producer, commits: false);
         _bench.Advance(_bench.Settings.RetentionCheckMs);
-        Assert.Null(_bench.Machine.Find(GroupBench.Group));
+        Assert.Null(_bench.Machine.Find(GroupHarness.Group));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class TransactionalOffsetTests
         _bench.EndTransaction(Producer, commits: true);
         _bench.Failover();
 
-        Assert.Null(_bench.Machine.Find(GroupBench.Group));
+        Assert.Null(_bench.Machine.Find(GroupHarness.Group));
         Assert.Equal((-1L, ErrorCode.None), Stable());
     }
 

@@ -109,7 +109,7 @@ public class AlterConfigsTests
     }
 
     [Fact]
-    public void A_resource_given_twice_is_answered_once()
+    public void A_resource_given_twice_gets_one_response()
     {
         var decision = WithTopic().Machine.DecideIncrementalAlterConfigs(
             [new(Topic, [new(Set, "retention.ms", "1")]), new(Topic, [new(Set, "segment.ms", "1")])], false);
@@ -203,7 +203,7 @@ public class AlterConfigsTests
     [InlineData("remote.list.offsets.request.timeout.ms=1,remote.log.index.file.cache.total.size.bytes=1,remote.log.manager.copier.thread.pool.size=1")]
     [InlineData("remote.log.manager.copy.max.bytes.per.second=1,remote.log.manager.expiration.thread.pool.size=1")]
     [InlineData("remote.log.manager.fetch.max.bytes.per.second=1,remote.log.manager.follower.thread.pool.size=1")]
-    public void What_Kafka_alters_at_run_time_can_be_altered(string configs)
+    public void Configs_that_are_dynamic_in_Kafka_can_be_altered(string configs)
     {
         var controller = WithTopic();
         foreach (var pair in configs.Split(',').Select(static config => config.Split('=')))
@@ -219,7 +219,7 @@ public class AlterConfigsTests
     [InlineData("sasl.jaas.config")]
     [InlineData("listener.name.external.ssl.keystore.location")]
     [InlineData("max.connection.creation.rate")]
-    public void What_would_secure_or_limit_clients_is_refused_and_not_ignored(string name)
+    public void Unsupported_security_and_limit_settings_are_rejected_and_not_ignored(string name)
     {
         var result = WithTopic().Alter(new(ConfigResourceType.Broker, "1"), (Set, name, "1"));
 

@@ -20,7 +20,7 @@ public class ClusterTests
     }
 
     [Fact]
-    public void Those_who_form_a_cluster_are_to_vote_until_somebody_says_otherwise()
+    public void Founding_brokers_are_the_target_voters_until_reconfigured()
     {
         var controller = new Controller();
         Assert.Empty(controller.Image.MetadataVoters);
@@ -48,13 +48,13 @@ public class ClusterTests
     public void A_live_brokers_number_is_not_given_to_another_data_directory()
     {
         var controller = new Controller();
-        var stranger = Controller.Broker(1, uuid: 9);
+        var outsider = Controller.Broker(1, uuid: 9);
 
-        Assert.Equal(ErrorCode.DuplicateBrokerRegistration, controller.Machine.DecideRegisterBroker(stranger).Result.Error);
+        Assert.Equal(ErrorCode.DuplicateBrokerRegistration, controller.Machine.DecideRegisterBroker(outsider).Result.Error);
 
         controller.Run(controller.Machine.DecideFenceBroker(new NodeId(1), fenced: true));
-        Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(stranger)).Succeeded);
-        Assert.Equal(stranger.NodeUuid, controller.Image.Brokers[1].NodeUuid);
+        Assert.True(controller.Run(controller.Machine.DecideRegisterBroker(outsider)).Succeeded);
+        Assert.Equal(outsider.NodeUuid, controller.Image.Brokers[1].NodeUuid);
     }
 
     [Fact]

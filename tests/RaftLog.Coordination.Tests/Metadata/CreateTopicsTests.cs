@@ -89,7 +89,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void A_name_given_twice_is_answered_once_and_creates_nothing()
+    public void A_name_given_twice_gets_one_response_and_creates_nothing()
     {
         var controller = new Controller();
 
@@ -156,8 +156,8 @@ public class CreateTopicsTests
     {
         var controller = new Controller();
 
-        var refused = controller.Run(controller.Machine.DecideCreateTopics([controller.New("a", 10_000), controller.New("b", 1)], false));
-        Assert.All(refused, static r => Controller.AssertRefused(
+        var rejected = controller.Run(controller.Machine.DecideCreateTopics([controller.New("a", 10_000), controller.New("b", 1)], false));
+        Assert.All(rejected, static r => Controller.AssertRefused(
             ErrorCode.PolicyViolation,
             "Excessively large number of partitions per request. Requested 10001; the maximum is 10000.",
             r.Error,
@@ -243,7 +243,7 @@ public class CreateTopicsTests
     }
 
     [Fact]
-    public void Validating_only_answers_the_same_and_writes_nothing()
+    public void Validate_only_returns_the_same_response_and_writes_nothing()
     {
         var controller = new Controller();
 

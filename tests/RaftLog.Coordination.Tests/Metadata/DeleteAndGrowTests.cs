@@ -9,7 +9,7 @@ public class DeleteAndGrowTests
 {
     /// <summary>The veto is asked about what is there when the change is decided, and only if it would succeed.</summary>
     [Fact]
-    public void Whoever_decides_may_still_say_no()
+    public void The_caller_can_veto_creating_or_growing_a_topic()
     {
         var controller = new Controller();
         controller.Create("orders", partitions: 3);
@@ -191,7 +191,7 @@ public class DeleteAndGrowTests
     }
 
     [Fact]
-    public void A_topic_to_grow_given_twice_is_answered_once()
+    public void A_topic_to_grow_given_twice_gets_one_response()
     {
         var controller = new Controller();
         controller.Create("t");

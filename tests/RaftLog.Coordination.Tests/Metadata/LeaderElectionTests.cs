@@ -58,7 +58,7 @@ public class LeaderElectionTests
     }
 
     [Fact]
-    public void Asked_for_all_only_partitions_that_need_an_election_are_answered()
+    public void Electing_all_partitions_returns_only_those_that_need_an_election()
     {
         var controller = LedBy(2);
         controller.Run(controller.Machine.DecideCreateTopics([controller.Assigned("u", [3, 1])], false));

@@ -101,20 +101,20 @@ public class MetadataRecordCodecTests
     }
 
     [Fact]
-    public void Damage_that_the_checksum_does_not_show_gives_records_or_a_typed_failure_and_nothing_else()
+    public void Corruption_that_the_checksum_does_not_show_gives_records_or_a_typed_failure_and_nothing_else()
     {
         var bytes = Write(OneOfEach);
         var failures = 0;
         Gen.Select(Gen.Int[0, bytes.Length - 5], Gen.Byte, Gen.Int[0, bytes.Length - 5], Gen.Byte).ForAll(
             (first, firstValue, second, secondValue) =>
             {
-                var damaged = (byte[])bytes.Clone();
-                damaged[first] = firstValue;
-                damaged[second] = secondValue;
-                Seal(damaged);
+                var corrupt = (byte[])bytes.Clone();
+                corrupt[first] = firstValue;
+                corrupt[second] = secondValue;
+                Seal(corrupt);
                 try
                 {
-                    MetadataRecordCodec.Read(damaged);
+                    MetadataRecordCodec.Read(corrupt);
                 }
                 catch (MetadataFormatException)
                 {
@@ -136,7 +136,7 @@ public class MetadataRecordCodecTests
     [InlineData("01FFFFFFFF0F04", MetadataFormatFailure.MalformedRecord)] // four billion records
     [InlineData("01010400FFFFFFFF0F", MetadataFormatFailure.MalformedRecord)] // a body of four billion bytes
     [InlineData("0101040006FFFFFFFE0100", MetadataFormatFailure.MalformedRecord)] // node -2
-    public void What_this_release_does_not_know_is_never_skipped(string hex, MetadataFormatFailure expected)
+    public void Data_unknown_to_this_release_is_never_skipped(string hex, MetadataFormatFailure expected)
     {
         var failure = Assert.Throws<MetadataFormatException>(() => MetadataRecordCodec.Read(Sealed(hex)));
 

@@ -51,7 +51,7 @@ public class MetadataVotingTests
     }
 
     [Fact]
-    public void Who_is_unregistered_and_comes_back_is_a_new_seed()
+    public void An_unregistered_broker_returns_as_a_new_seed()
     {
         var controller = GrownFromOne(brokers: 3);
         controller.Run(controller.Machine.DecideAutoJoinVoters([1, 2, 3]));

@@ -64,7 +64,7 @@ public class PartitionStateTests
     }
 
     [Fact]
-    public void Reports_of_strangers_and_of_groups_that_cannot_be_are_refused()
+    public void Reports_from_unknown_brokers_and_for_invalid_groups_are_rejected()
     {
         var controller = WithTopic();
 
@@ -118,13 +118,13 @@ public class PartitionStateTests
         controller.Create("alone");
         var alone = controller.Partition("alone").Assignment[0].Node;
         controller.Run(controller.Machine.DecideFenceBroker(alone, fenced: true));
-        var stranger = Controller.Broker(alone.Value, uuid: 9).Identity;
+        var outsider = Controller.Broker(alone.Value, uuid: 9).Identity;
 
         controller.Run(controller.Machine.DecideRegisterBroker(Controller.Broker(alone.Value, uuid: 9)));
 
         var partition = controller.Partition("t");
-        Assert.Contains(stranger, partition.Target);
-        Assert.DoesNotContain(stranger, partition.State.Voters);
+        Assert.Contains(outsider, partition.Target);
+        Assert.DoesNotContain(outsider, partition.State.Voters);
         Assert.Equal(partition.Assignment.Select(static r => r.Node), partition.Target.Select(static r => r.Node));
         Assert.Empty(partition.Adding);
         Assert.False(controller.Partition("alone").HasTarget);

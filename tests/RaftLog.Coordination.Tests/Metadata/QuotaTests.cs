@@ -35,7 +35,7 @@ public class QuotaTests
     }
 
     [Fact]
-    public void What_is_only_validated_changes_nothing()
+    public void Validate_only_changes_nothing()
     {
         var decision = _controller.Machine.DecideAlterQuotas([Of(Alice, (QuotaKeys.ProducerByteRate, 1000))], validateOnly: true);
 

@@ -133,8 +133,8 @@ public class ReassignmentTests
     {
         var controller = WithTopic();
 
-        var refused = controller.Reassign("t", 0, [1, 2], allowFactorChange: false);
-        Controller.AssertRefused(ErrorCode.InvalidReplicationFactor, "The replication factor is changed from 3 to 2", refused.Error, refused.Message);
+        var rejected = controller.Reassign("t", 0, [1, 2], allowFactorChange: false);
+        Controller.AssertRefused(ErrorCode.InvalidReplicationFactor, "The replication factor is changed from 3 to 2", rejected.Error, rejected.Message);
 
         controller.Reassign("t", 0, [1, 2]);
         controller.Report(1, "t", 0, epoch: 1, [1, 2], index: 2);

@@ -55,7 +55,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void A_witness_or_a_damaged_or_an_emptied_log_never_goes_on()
+    public void A_witness_or_a_corrupt_or_emptied_log_is_never_elected_uncleanly()
     {
         var witness = Log(4, lastIndex: 99) with { Replica = _controller.Identity(4).AsWitness() };
 
@@ -141,7 +141,7 @@ public class UncleanElectionTests
     }
 
     [Fact]
-    public void Who_was_elected_after_the_survey_keeps_the_partition()
+    public void A_leader_elected_after_the_survey_keeps_the_partition()
     {
         var survey = new ReplicaSurvey([Log(5)], []) { ImageAtStart = _controller.Machine.Image };
         _controller.Report(1, "t", 0, epoch: 8, [1, 2, 3, 4, 5], index: 2);

@@ -1,7 +1,7 @@
 using RaftLog.Coordination.Transactions;
 using RaftLog.Protocol;
 using RaftLog.Records;
-using static RaftLog.Coordination.Tests.Transactions.TransactionBench;
+using static RaftLog.Coordination.Tests.Transactions.TransactionHarness;
 
 namespace RaftLog.Coordination.Tests.Transactions;
 
@@ -10,7 +10,7 @@ public sealed class TransactionMachineTests
 {
     private static readonly ProducerIdentity Exhausted = new(7, ProducerIdentity.EpochMax);
 
-    private readonly TransactionBench _bench = new();
+    private readonly TransactionHarness _bench = new();
 
     [Theory]
     [InlineData(0, 1, ErrorCode.InvalidRequest)]
@@ -44,7 +44,7 @@ public sealed class TransactionMachineTests
     [InlineData(false, false, ErrorCode.InvalidTxnState)]
     [InlineData(true, true, ErrorCode.InvalidTxnState)]
     [InlineData(false, true, ErrorCode.TransactionAbortable)]
-    public void A_repeated_end_gets_the_same_answer_and_the_opposite_is_refused(bool commits, bool isV2, ErrorCode opposite)
+    public void A_repeated_end_gets_the_same_response_and_the_opposite_is_rejected(bool commits, bool isV2, ErrorCode opposite)
     {
         var producer = _bench.Begin();
         var next = _bench.End(producer, commits, isV2).Given;
@@ -88,7 +88,7 @@ public sealed class TransactionMachineTests
         _bench.WriteMarkers();
         var ongoing = _bench.Stored;
 
-        Asked[] late = [_bench.End(first, commits: true, isV2: true), _bench.End(first, commits: false, isV2: true), _bench.Join(first, 1), _bench.Init(first)];
+        RecordedRequest[] late = [_bench.End(first, commits: true, isV2: true), _bench.End(first, commits: false, isV2: true), _bench.Join(first, 1), _bench.Init(first)];
 
         Assert.All(late, static asked => Assert.Equal(ErrorCode.ProducerFenced, asked.Error));
         Assert.Same(ongoing, _bench.Stored);
@@ -198,7 +198,7 @@ public sealed class TransactionMachineTests
     [InlineData("time out")]
     public void The_last_epoch_is_followed_by_a_new_producer_id(string how)
     {
-        var bench = new TransactionBench(new TransactionRecord(Id, new StoredTransaction { Producer = Exhausted, TimeoutMs = TimeoutMs }));
+        var bench = new TransactionHarness(new TransactionRecord(Id, new StoredTransaction { Producer = Exhausted, TimeoutMs = TimeoutMs }));
         bench.Join(Exhausted);
         if (how == "time out") bench.Pass(TimeoutMs);
 
@@ -212,7 +212,7 @@ public sealed class TransactionMachineTests
         Assert.Equal(how == "succeed" ? TransactionResponse.Rejected(ErrorCode.InvalidProducerIdMapping) : asked.Answer, AskAsOwner().Answer);
         Assert.Equal(ErrorCode.None, bench.Join(asked.Given).Error);
 
-        Asked AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);
+        RecordedRequest AskAsOwner() => how == "recover" ? bench.Init(Exhausted) : bench.End(Exhausted, commits: how == "commit", isV2: true);
     }
 
     [Fact]
@@ -239,12 +239,12 @@ public sealed class TransactionMachineTests
 
     /// <summary>Requests in any order, by recent identities, around the last epoch. The bench checks that none is answered twice, and each load.</summary>
     [Fact]
-    public void Whatever_is_asked_a_decision_stands_until_its_markers_are_written()
+    public void No_request_changes_a_decision_before_its_markers_are_written()
     {
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
-            var bench = new TransactionBench(new TransactionRecord(Id, new StoredTransaction { Producer = new(7, ProducerIdentity.EpochMax - 3), TimeoutMs = TimeoutMs }));
+            var bench = new TransactionHarness(new TransactionRecord(Id, new StoredTransaction { Producer = new(7, ProducerIdentity.EpochMax - 3), TimeoutMs = TimeoutMs }));
             List<ProducerIdentity> seen = [];
             for (var step = 2; step < 100; step++)
             {

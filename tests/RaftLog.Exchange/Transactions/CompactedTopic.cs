@@ -35,7 +35,7 @@ internal static class CompactedTopic
 
         var kept = latest.Values.Where(static line => line.Value is not null).OrderBy(static line => line.Offset).ToList();
         AwaitCompaction(broker, topic, kept);
-        using var audience = new Audience(followers, topic);
+        using var audience = new FollowerSet(followers, topic);
         await audience.ExpectAsync(kept);
 
         // A key of its own and no abort: a reader that is slower than delete.retention.ms is promised nothing.

@@ -13,7 +13,7 @@ internal static class LateAborts
     internal static async Task RunAsync(Broker broker, IReadOnlyList<Follower> followers)
     {
         await broker.CreateTopicAsync(Topic);
-        using var waiting = new Audience(followers, Topic);
+        using var waiting = new FollowerSet(followers, Topic);
         using var one = broker.Producer("one");
         using var other = broker.Producer("other");
         var all = new List<Line>();
@@ -33,7 +33,7 @@ internal static class LateAborts
             all.AddRange(committed);
         }
 
-        using var later = new Audience(followers, Topic);
+        using var later = new FollowerSet(followers, Topic);
         await later.ExpectAsync(all);
         await Task.WhenAll(waiting.ExpectSilenceAsync(Lateness), later.ExpectSilenceAsync(Lateness));
     }

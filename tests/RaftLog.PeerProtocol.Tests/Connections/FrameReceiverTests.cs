@@ -29,7 +29,7 @@ public class FrameReceiverTests
     }
 
     [Fact]
-    public void A_large_frame_that_was_damaged_is_refused_and_leaves_nothing_behind()
+    public void A_large_frame_that_was_corrupt_is_rejected_and_leaves_nothing_behind()
     {
         var pool = new PayloadPool();
         var stream = Append(pool, [200_000]);

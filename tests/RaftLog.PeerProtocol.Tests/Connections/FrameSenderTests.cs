@@ -111,7 +111,7 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     [Fact]
-    public async Task An_answer_to_a_fence_comes_after_the_data_queued_before_it()
+    public async Task A_response_to_a_fence_comes_after_the_data_queued_before_it()
     {
         var sender = New();
         sender.TrySend(Frames.Group, Heartbeat(1));

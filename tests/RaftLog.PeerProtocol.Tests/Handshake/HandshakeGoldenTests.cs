@@ -34,10 +34,10 @@ public class HandshakeGoldenTests
         Assert.Equal(Challenge with { Nonce = [] }, challenge! with { Nonce = [] });
         Assert.Equal(Challenge.Nonce, challenge.Nonce);
 
-        var refusal = new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
-        Assert.Equal(Golden.Refusal, Convert.ToHexStringLower(HandshakeCodec.Encode(refusal)));
+        var rejection = new HandshakeRejection(HandshakeRejectionCode.Cluster, new PeerVersionRange(1, 1), "another cluster");
+        Assert.Equal(Golden.Refusal, Convert.ToHexStringLower(HandshakeCodec.Encode(rejection)));
         Assert.True(HandshakeCodec.TryReadRejection(Convert.FromHexString(Golden.Refusal), out var read));
-        Assert.Equal(refusal, read);
+        Assert.Equal(rejection, read);
     }
 
     [Fact]

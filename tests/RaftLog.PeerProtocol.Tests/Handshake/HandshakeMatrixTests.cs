@@ -98,9 +98,9 @@ public class HandshakeMatrixTests
         Assert.True(HandshakeCodec.TryReadProof(await mirror.ReadAsync(HandshakeCodec.ProofType, Token), out var proof));
         await mirror.WriteAsync(HandshakeCodec.EncodeWelcome(proof), Token);
 
-        var refused = Assert.IsType<HandshakeRejectedException>(await dialling);
-        Assert.Equal(HandshakeRejectionCode.Secret, refused.Code);
-        Assert.False(refused.IsFromPeer);
+        var rejected = Assert.IsType<HandshakeRejectedException>(await dialling);
+        Assert.Equal(HandshakeRejectionCode.Secret, rejected.Code);
+        Assert.False(rejected.IsFromPeer);
     }
 
     [Fact]
@@ -134,9 +134,9 @@ public class HandshakeMatrixTests
         var accepting = CatchAsync(New(Identity(2, "c")).AcceptAsync(Stream(toAcceptor.Reader, toDialler.Writer), Token));
         await toAcceptor.Writer.WriteAsync(Encoding.Latin1.GetBytes(bytes), Token);
 
-        var refused = Assert.IsType<HandshakeRejectedException>(await accepting);
-        Assert.Equal(HandshakeRejectionCode.Malformed, refused.Code);
-        Assert.Contains(named, refused.Message, StringComparison.Ordinal);
+        var rejected = Assert.IsType<HandshakeRejectedException>(await accepting);
+        Assert.Equal(HandshakeRejectionCode.Malformed, rejected.Code);
+        Assert.Contains(named, rejected.Message, StringComparison.Ordinal);
         Assert.False((await toDialler.Reader.ReadAsync(Token)).Buffer.IsEmpty);
     }
 
@@ -186,9 +186,9 @@ public class HandshakeMatrixTests
         {
             return await handshake;
         }
-        catch (HandshakeRejectedException refused)
+        catch (HandshakeRejectedException rejected)
         {
-            return refused;
+            return rejected;
         }
     }
 }

@@ -7,7 +7,7 @@ internal sealed class GatedOutput : IPeerOutput, IDisposable
 {
     private readonly SemaphoreSlim _permits = new(0);
 
-    internal Pulse Pulse { get; } = new();
+    internal ConditionSignal Pulse { get; } = new();
 
     /// <summary>Each write's bytes.</summary>
     internal List<byte[]> Writes { get; } = [];

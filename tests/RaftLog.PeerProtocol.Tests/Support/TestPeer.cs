@@ -38,7 +38,7 @@ internal sealed class TestPeer : IPeerReceiver, IPeerCallHandler, IAsyncDisposab
 
     internal RecordingLogs Logs { get; }
 
-    internal Pulse Pulse { get; } = new();
+    internal ConditionSignal Pulse { get; } = new();
 
     internal NodeId Node => Options.SelfId;
 

@@ -108,7 +108,7 @@ public class GoldenFrameTests
             AckableIndex = new LogIndex(198),
             Sequence = 77,
         };
-        var answer = acknowledgement with
+        var response = acknowledgement with
         {
             Kind = RaftMessageKind.HeartbeatResponse,
             LastIndex = new LogIndex(210),
@@ -120,12 +120,12 @@ public class GoldenFrameTests
         };
         var next = Frames.Group with { Partition = 8 };
         Assert.True(Beat.TryFrom(Frames.Group, acknowledgement, out var first));
-        Assert.True(Beat.TryFrom(next, answer, out var second));
+        Assert.True(Beat.TryFrom(next, response, out var second));
 
         Assert.Equal(Golden.Beats, Hex(Frames.Write(buffer => new BeatCodec().Write(buffer, [first, second]))));
 
         var got = Decode(Golden.Beats).Messages;
-        Assert.Equal([(Frames.Group, acknowledgement), (next, answer)], got.Select(static received => (received.Group, received.Message)));
+        Assert.Equal([(Frames.Group, acknowledgement), (next, response)], got.Select(static received => (received.Group, received.Message)));
     }
 
     [Fact]

@@ -7,7 +7,7 @@ namespace RaftLog.Raft.Tests.Harness;
 internal sealed class RandomRun
 {
     private readonly SeededRandom _random;
-    private readonly TestCluster _cluster;
+    private readonly RaftTestCluster _cluster;
     private readonly bool _membership;
     private readonly Dictionary<(Guid Replica, RaftNode Node, long Id), LogIndex> _reads = [];
     private int _proposals;
@@ -17,7 +17,7 @@ internal sealed class RandomRun
         _random = new SeededRandom(seed * 7919);
         _membership = membership;
         var isEager = _random.Chance(50);
-        _cluster = new TestCluster(voters, seed: seed, strangers: others, hasWitness: hasWitness, configure: options => options with
+        _cluster = new RaftTestCluster(voters, seed: seed, nonMembers: others, hasWitness: hasWitness, configure: options => options with
         {
             ElectionTimeoutTicks = 8,
             HeartbeatTicks = 2,

@@ -6,7 +6,7 @@ namespace RaftLog.Raft.Tests.Harness;
 /// Raft figure 3, held against what the replicas did so far. The ghost state is kept here and never by the replicas, so that a replica
 /// that forgets cannot make the checker forget with it.
 /// </summary>
-internal sealed class SafetyChecker(TestCluster cluster)
+internal sealed class SafetyChecker(RaftTestCluster cluster)
 {
     private readonly Dictionary<Term, Guid> _leaders = [];
     private readonly Dictionary<(Guid, Term), NodeId> _votes = [];

@@ -19,7 +19,7 @@ namespace RaftLog.Raft.Tests.Harness;
 internal sealed class ScriptRunner
 {
     private readonly StringBuilder _answers = new();
-    private TestCluster _cluster = new(1);
+    private RaftTestCluster _cluster = new(1);
 
     /// <summary>The script with its transcripts as they come out now.</summary>
     public static string Rewrite(string script)
@@ -47,9 +47,9 @@ internal sealed class ScriptRunner
 
     private string TakeAnswers()
     {
-        var answers = _answers.ToString();
+        var responses = _answers.ToString();
         _answers.Clear();
-        return answers.Length == 0 ? "ok\n" : answers;
+        return responses.Length == 0 ? "ok\n" : responses;
     }
 
     private void RunLine(string line)
@@ -99,7 +99,7 @@ internal sealed class ScriptRunner
     {
         var settings = words.Select(word => word.Split('=')).ToDictionary(pair => pair[0], pair => pair[1]);
         var number = (string name) => settings.TryGetValue(name, out var text) ? Id(text) : 0;
-        _cluster = new TestCluster(number("voters"), number("learners"), strangers: number("strangers"), configure: options => options with
+        _cluster = new RaftTestCluster(number("voters"), number("learners"), nonMembers: number("strangers"), configure: options => options with
         {
             PreVote = settings.GetValueOrDefault("prevote") != "off",
             MaxInflightMessages = Math.Max(1, settings.ContainsKey("window") ? number("window") : 64),
@@ -123,8 +123,8 @@ internal sealed class ScriptRunner
         foreach (var word in words[1..])
         {
             if (word[0] == '-') remove.Add(new NodeId(Id(word[1..])));
-            else if (word[1] == 'v') voters.Add(TestCluster.MemberOf(Id(word[2..])));
-            else learners.Add(TestCluster.MemberOf(Id(word[2..])));
+            else if (word[1] == 'v') voters.Add(RaftTestCluster.MemberOf(Id(word[2..])));
+            else learners.Add(RaftTestCluster.MemberOf(Id(word[2..])));
         }
 
         var change = new RaftConfigurationChange { Remove = remove, AddVoters = voters, AddLearners = learners };

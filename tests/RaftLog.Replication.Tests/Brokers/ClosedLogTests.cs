@@ -14,7 +14,7 @@ public sealed class ClosedLogTests
     [Fact]
     public void A_log_that_may_hide_a_change_of_members_stays_closed_until_another_replica_repairs_it()
     {
-        using var cluster = new TestCluster(nodes: 4);
+        using var cluster = new ReplicationTestCluster(nodes: 4);
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 10);

@@ -9,7 +9,7 @@ public sealed class CreationTests
     [Fact]
     public void The_first_replica_of_the_list_leads_without_waiting_for_a_timer()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
 
         cluster.Open(nodes: [2, 3, 1]);
         cluster.Settle(); // The first found nobody to ask: it was opened before the others.
@@ -22,7 +22,7 @@ public sealed class CreationTests
     [Fact]
     public void The_first_replica_goes_on_asking_while_the_others_are_not_open_yet()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster[1].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
         cluster.Run(700);
         Assert.Null(cluster.Leader());
@@ -36,7 +36,7 @@ public sealed class CreationTests
     [Fact]
     public void A_group_whose_first_replica_never_comes_is_led_by_another()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster[1].Kill();
 
         foreach (var id in (int[])[2, 3]) cluster[id].Open(0, [cluster[1].Member, cluster[2].Member, cluster[3].Member], new PartitionSettings());
@@ -48,7 +48,7 @@ public sealed class CreationTests
     [Fact]
     public void A_replica_that_restarts_does_not_take_itself_for_the_first_of_a_new_group()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 150, "a leader");
         cluster.Run(500);
@@ -63,7 +63,7 @@ public sealed class CreationTests
     [Fact]
     public void Three_hundred_partitions_made_at_once_are_led_within_two_rounds_of_asking()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var watch = Stopwatch.StartNew();
         for (var p = 0; p < 300; p++) cluster.Open(p, nodes: [1 + (p % 3), 1 + ((p + 1) % 3), 1 + ((p + 2) % 3)]);

@@ -23,7 +23,7 @@ public sealed class DurabilityTests
     [Fact]
     public void A_reported_term_survives_a_power_cut_of_all_replicas_that_acknowledge_from_memory()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(settings: new PartitionSettings { SyncsBeforeAck = false });
         cluster.RunUntil(() => cluster.Leader()?.Partition().Report is not null, 3000, "a report");
         var term = cluster.Leader()!.Partition().Report!.Term;
@@ -40,7 +40,7 @@ public sealed class DurabilityTests
         using var cluster = Ready();
         cluster.Produce();
         (cluster[2].Flushes, cluster[3].Flushes) = (false, false);
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new Answers(), 0);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.Settle();
         cluster.Cut(1, 2);
         cluster.Cut(1, 3);
@@ -65,7 +65,7 @@ public sealed class DurabilityTests
         cluster.Produce();
         cluster.Produce();
         (cluster[1].Flushes, cluster[2].Flushes) = (false, false);
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new Answers(), 0);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.Run(100);
         cluster[3].Kill();
         cluster[3].Start();
@@ -81,13 +81,13 @@ public sealed class DurabilityTests
 
     /// <summary>The entry up to which a restarted replica does not know what is committed may never be: it is truncated, and all before it is.</summary>
     [Fact]
-    public async Task Trap_17_a_read_that_waits_for_an_entry_that_is_truncated_is_told_of_all_before_it()
+    public async Task Trap_17_a_read_that_waits_for_a_truncated_entry_covers_all_earlier_entries()
     {
         using var cluster = Ready();
         cluster.Produce();
         cluster.Produce();
         (cluster[1].Flushes, cluster[2].Flushes) = (false, false);
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new Answers(), 0);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.Run(100);
         cluster[3].Kill();
         cluster[3].Start();
@@ -137,41 +137,41 @@ public sealed class DurabilityTests
     {
         using var cluster = Ready(LittleMemory with { UncommittedBytesMax = ofGroup, UncommittedBytesTotalMax = ofBroker });
         cluster[1].Flushes = false;
-        var answers = Produce(cluster, 100);
+        var responses = Produce(cluster, 100);
 
         cluster.Run(2000);
-        Assert.InRange(answers.Count, 10, 30);
+        Assert.InRange(responses.Count, 10, 30);
         Assert.InRange(cluster[1].Partition().Replica.Store.PendingBytes, 3000, 8000);
         cluster[1].Flushes = true;
 
-        cluster.RunUntil(() => answers.Count == 100, 3000, "all answers");
-        Assert.All(Enumerable.Range(0, 100), i => Assert.Equal((ProduceStatus.Ok, i), (answers[i].Status, answers[i].BaseOffset.Value)));
+        cluster.RunUntil(() => responses.Count == 100, 3000, "all answers");
+        Assert.All(Enumerable.Range(0, 100), i => Assert.Equal((ProduceStatus.Ok, i), (responses[i].Status, responses[i].BaseOffset.Value)));
     }
 
     [Fact]
-    public void What_waits_for_room_is_dropped_once_its_producer_has_given_up()
+    public void A_batch_waiting_for_capacity_is_dropped_once_its_producer_has_given_up()
     {
         using var cluster = Ready(LittleMemory);
         cluster[1].Flushes = false;
-        var answers = Produce(cluster, 100);
+        var responses = Produce(cluster, 100);
         cluster.Run(500);
-        var accepted = answers.Count;
+        var accepted = responses.Count;
 
-        answers.IsGivenUp = true;
+        responses.IsGivenUp = true;
         cluster.Run(200);
 
-        Assert.Equal(100, answers.Count);
-        Assert.Equal(ProduceStatus.Overloaded, answers[99].Status);
+        Assert.Equal(100, responses.Count);
+        Assert.Equal(ProduceStatus.Overloaded, responses[99].Status);
         cluster[1].Flushes = true;
         cluster.Settle();
         Assert.Equal(accepted, cluster.Produce().BaseOffset.Value);
     }
 
-    private static Answers Produce(TestCluster cluster, int batches)
+    private static RecordingProduceObserver Produce(ReplicationTestCluster cluster, int batches)
     {
-        var answers = new Answers();
-        for (var i = 0; i < batches; i++) cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, i);
-        return answers;
+        var responses = new RecordingProduceObserver();
+        for (var i = 0; i < batches; i++) cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, i);
+        return responses;
     }
 
     private static readonly ReplicationOptions LittleMemory = new()
@@ -181,9 +181,9 @@ public sealed class DurabilityTests
         TuneRaft = options => options with { MaxInflightMessages = 4, MaxAppendBytes = 500 },
     };
 
-    private static TestCluster Ready(ReplicationOptions? options = null)
+    private static ReplicationTestCluster Ready(ReplicationOptions? options = null)
     {
-        var cluster = new TestCluster(3, options);
+        var cluster = new ReplicationTestCluster(3, options);
         cluster.Run(300);
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");

@@ -14,7 +14,7 @@ public sealed class FailedDiskTests
     [InlineData(1, true)]
     [InlineData(3, true)]
     [InlineData(3, false)]
-    public void What_a_replica_holds_that_was_opened_anew_after_a_failed_sync_survives_a_power_cut(int victim, bool isMarked)
+    public void A_replica_reopened_after_a_failed_fsync_survives_a_power_cut(int victim, bool isMarked)
     {
         using var cluster = Ready(3);
         var node = cluster[victim];
@@ -45,7 +45,7 @@ public sealed class FailedDiskTests
         FailSync(cluster, cluster[3], isMarked: false);
         cluster.CutBoth(1, 3);
         cluster.CutBoth(2, 3);
-        cluster[3].Disk.LoseSector(UnreadableEndTests.LogOf(cluster[3]), sector: 3); // where nothing else is than the batch that was not synced
+        cluster[3].Disk.LoseSector(CorruptTailTests.LogOf(cluster[3]), sector: 3); // where nothing else is than the batch that was not synced
         cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Damaged, 5000, "opened anew, and unreadable");
 
         cluster[3].Disk.ReturnSectors();
@@ -71,7 +71,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void Whoever_had_acknowledged_from_memory_is_suspect_until_its_leader_has_seen_that_nothing_is_missing()
+    public void A_replica_that_acknowledged_from_memory_is_suspect_until_its_leader_confirms_that_nothing_is_missing()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -92,7 +92,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void Whoever_had_acknowledged_from_memory_is_suspect_also_when_the_broker_is_restarted_after_the_failed_sync()
+    public void A_replica_that_acknowledged_from_memory_stays_suspect_across_a_restart_after_a_failed_fsync()
     {
         using var cluster = Ready(3, new PartitionSettings { SyncsBeforeAck = false });
         for (var i = 0; i < 5; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -155,7 +155,7 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
-    public void What_a_stopped_replica_is_told_is_known_to_the_one_that_takes_its_place()
+    public void Updates_to_a_stopped_replica_reach_its_replacement()
     {
         using var cluster = Ready(3);
         var old = FailSync(cluster, cluster[2], isMarked: true);
@@ -199,9 +199,9 @@ public sealed class FailedDiskTests
         cluster.RunUntil(() => cluster[3].Partition().Status.Health == ReplicaHealth.Healthy, 70_000, "healthy");
     }
 
-    private static TestCluster Ready(int nodes, PartitionSettings? settings = null)
+    private static ReplicationTestCluster Ready(int nodes, PartitionSettings? settings = null)
     {
-        var cluster = new TestCluster(nodes, Caring);
+        var cluster = new ReplicationTestCluster(nodes, Caring);
         cluster.Run(300);
         cluster.Open(settings: settings);
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
@@ -209,12 +209,12 @@ public sealed class FailedDiskTests
     }
 
     /// <summary>Has the next sync of the partition's log fail, of a batch that ends in a sector of its own; without its mark when the disk refuses that too.</summary>
-    private static Partition FailSync(TestCluster cluster, TestNode node, bool isMarked)
+    private static Partition FailSync(ReplicationTestCluster cluster, TestNode node, bool isMarked)
     {
         var partition = node.Partition();
         if (!isMarked) node.Disk.Inject(new SimulatedFault(DiskOperation.Open, ".sync-failed"));
         node.Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 1000), AckLevel.Quorum, new Answers(), 0);
+        cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 1000), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.Settle();
         Assert.Equal((ReplicaHealth.Failed, false, NodeId.None), (partition.Status.Health, partition.Status.IsLeader, partition.Status.Leader));
         return partition;

@@ -8,7 +8,7 @@ public sealed class HeldMessagesTests
     [Fact]
     public void Messages_behind_a_hung_journal_are_bounded_and_the_group_goes_on_once_it_writes()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader() is not null, 20_000, "a leader");
         var follower = cluster.Nodes.First(n => n != cluster.Leader());

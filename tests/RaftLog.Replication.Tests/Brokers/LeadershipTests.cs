@@ -49,10 +49,10 @@ public sealed class LeadershipTests
         var last = cluster.Time.GetTimestamp();
         for (var i = 0; i < 200; i++)
         {
-            var answers = new Answers();
-            cluster.Leader()?.Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
+            var responses = new RecordingProduceObserver();
+            cluster.Leader()?.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
             cluster.Run(10);
-            if (!answers.Has(0) || answers[0].Status != ProduceStatus.Ok) continue;
+            if (!responses.Has(0) || responses[0].Status != ProduceStatus.Ok) continue;
             gap = TimeSpan.FromTicks(Math.Max(gap.Ticks, cluster.Time.GetElapsedTime(last).Ticks));
             last = cluster.Time.GetTimestamp();
         }
@@ -62,57 +62,57 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void A_produce_that_comes_during_a_transfer_is_answered_when_the_successor_can_be_named()
+    public void A_produce_that_comes_during_a_transfer_gets_a_response_when_the_successor_can_be_named()
     {
         using var cluster = Ready(partitions: 1);
         cluster[2].Flushes = false;
         cluster[1].Partition().TransferLeadershipAsync(cluster[2].Id);
         cluster.Run(50);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
         cluster.Run(100);
-        Assert.False(answers.Has(0));
+        Assert.False(responses.Has(0));
         cluster[2].Flushes = true;
-        cluster.RunUntil(() => answers.Has(0), 100, "an answer");
+        cluster.RunUntil(() => responses.Has(0), 100, "an answer");
 
-        Assert.Equal((ProduceStatus.NotLeader, 2, 2), (answers[0].Status, answers[0].Leader.Value, answers[0].LeaderEpoch.Value));
+        Assert.Equal((ProduceStatus.NotLeader, 2, 2), (responses[0].Status, responses[0].Leader.Value, responses[0].LeaderEpoch.Value));
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
     }
 
     [Fact]
-    public void What_came_during_a_transfer_that_comes_to_nothing_is_appended_in_its_order()
+    public void Batches_received_during_a_failed_transfer_are_appended_in_order()
     {
         using var cluster = Ready(partitions: 1);
         cluster[2].Flushes = false;
         cluster[1].Partition().TransferLeadershipAsync(cluster[2].Id);
         cluster.Run(50);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        for (var i = 0; i < 5; i++) cluster[1].Partition().Produce(cluster.Batch(1, 7, i), AckLevel.Quorum, answers, i);
-        Assert.False(answers.Has(0));
-        cluster.RunUntil(() => answers.Has(4), 1000, "answers");
+        for (var i = 0; i < 5; i++) cluster[1].Partition().Produce(cluster.Batch(1, 7, i), AckLevel.Quorum, responses, i);
+        Assert.False(responses.Has(0));
+        cluster.RunUntil(() => responses.Has(4), 1000, "answers");
 
-        Assert.Equal([0, 1, 2, 3, 4], Enumerable.Range(0, 5).Select(i => answers[i].BaseOffset.Value));
-        Assert.All(Enumerable.Range(0, 5), i => Assert.Equal(ProduceStatus.Ok, answers[i].Status));
+        Assert.Equal([0, 1, 2, 3, 4], Enumerable.Range(0, 5).Select(i => responses[i].BaseOffset.Value));
+        Assert.All(Enumerable.Range(0, 5), i => Assert.Equal(ProduceStatus.Ok, responses[i].Status));
         Assert.Equal(1, cluster.Leader()!.Id.Value);
     }
 
     [Fact]
-    public void What_was_appended_and_not_committed_at_a_transfer_is_answered_when_the_successor_can_be_named()
+    public void Batches_uncommitted_at_a_transfer_get_a_response_once_the_successor_is_known()
     {
         using var cluster = Ready(partitions: 1);
         (cluster[1].Flushes, cluster[3].Flushes) = (false, false);
-        var answers = new Answers();
-        cluster[1].Partition().Produce(cluster.Batch(1, 7, 0), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        cluster[1].Partition().Produce(cluster.Batch(1, 7, 0), AckLevel.Quorum, responses, 0);
         cluster[1].Partition().TransferLeadershipAsync(cluster[2].Id);
 
         cluster.RunUntil(() => !cluster[1].Partition().Status.IsLeader, 100, "stepped down");
-        Assert.False(answers.Has(0));
+        Assert.False(responses.Has(0));
         (cluster[1].Flushes, cluster[3].Flushes) = (true, true);
-        cluster.RunUntil(() => answers.Has(0), 100, "an answer");
+        cluster.RunUntil(() => responses.Has(0), 100, "an answer");
 
-        Assert.Equal((ProduceStatus.NotLeader, 2), (answers[0].Status, answers[0].Leader.Value));
+        Assert.Equal((ProduceStatus.NotLeader, 2), (responses[0].Status, responses[0].Leader.Value));
         Assert.Equal((ProduceStatus.Ok, 0), (cluster.Produce(0, 7, 0).Status, cluster.Produce(0, 7, 0).BaseOffset.Value));
         Assert.Equal(1, cluster.Produce(0, 7, 1).BaseOffset.Value);
     }
@@ -122,15 +122,15 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 1);
         (cluster[1].Flushes, cluster[3].Flushes) = (false, false);
-        var answers = new Answers();
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
         cluster[1].Partition().TransferLeadershipAsync(cluster[2].Id);
         cluster.RunUntil(() => !cluster[1].Partition().Status.IsLeader, 100, "stepped down");
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 1);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 1);
 
-        cluster.RunUntil(() => answers.Has(0) && answers.Has(1), 1000, "answers");
+        cluster.RunUntil(() => responses.Has(0) && responses.Has(1), 1000, "answers");
 
-        Assert.Equal((ProduceStatus.NotLeader, ProduceStatus.NotLeader), (answers[0].Status, answers[1].Status));
+        Assert.Equal((ProduceStatus.NotLeader, ProduceStatus.NotLeader), (responses[0].Status, responses[1].Status));
     }
 
     [Fact]
@@ -228,10 +228,10 @@ public sealed class LeadershipTests
 
         for (var i = 0; i < 600; i++)
         {
-            var answers = new Answers();
-            cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
+            var responses = new RecordingProduceObserver();
+            cluster.Leader()!.Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
             cluster.Run(100);
-            Assert.Equal((1, ProduceStatus.Ok), (cluster.Leader()!.Id.Value, answers[0].Status));
+            Assert.Equal((1, ProduceStatus.Ok), (cluster.Leader()!.Id.Value, responses[0].Status));
         }
 
         Assert.InRange(cluster.Traffic["TimeoutNow"], 2, 5);
@@ -244,13 +244,13 @@ public sealed class LeadershipTests
         using var cluster = Ready(partitions: 1);
         Prefer(cluster, 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         cluster[1].Disk.CapacityBytes = cluster[1].Disk.UsedBytes;
-        cluster[1].Partition().Produce(cluster.Batch(valueBytes: 4000), AckLevel.Quorum, answers, 0);
+        cluster[1].Partition().Produce(cluster.Batch(valueBytes: 4000), AckLevel.Quorum, responses, 0);
 
         // The others have room, so the batch is committed without this disk.
-        cluster.RunUntil(() => answers.Has(0), 500, "an answer");
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        cluster.RunUntil(() => responses.Has(0), 500, "an answer");
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
         cluster.RunUntil(() => cluster.Leader()!.Id.Value != 1, 500, "led elsewhere");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster.Run(8000);
@@ -267,11 +267,11 @@ public sealed class LeadershipTests
     {
         using var cluster = Ready(partitions: 1);
         foreach (var node in cluster.Nodes) node.Disk.CapacityBytes = node.Disk.UsedBytes;
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        cluster[1].Partition().Produce(cluster.Batch(valueBytes: 4000), AckLevel.Quorum, answers, 0);
-        cluster.RunUntil(() => answers.Has(0), 1500, "an answer");
-        Assert.Equal(ProduceStatus.StorageError, answers[0].Status);
+        cluster[1].Partition().Produce(cluster.Batch(valueBytes: 4000), AckLevel.Quorum, responses, 0);
+        cluster.RunUntil(() => responses.Has(0), 1500, "an answer");
+        Assert.Equal(ProduceStatus.StorageError, responses[0].Status);
         cluster.Run(20_000);
         Assert.InRange(cluster.Leader()!.Partition().Status.LeaderEpoch.Value, 1, 3);
 
@@ -315,29 +315,29 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public void A_leader_that_may_be_deposed_without_knowing_it_refuses_no_retry_for_good()
+    public void A_possibly_deposed_leader_never_rejects_a_retry_permanently()
     {
         using var cluster = Ready(partitions: 1);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 0).Status);
         cluster.Run(RejectedBatches.Expiration + TimeSpan.FromSeconds(1)); // a new leader says nothing of gaps
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
         // Sequences 1 to 4 may have been acknowledged by another leader by now: for all it knows this is the next one.
-        cluster[1].Partition().Produce(cluster.Batch(1, 7, 5), AckLevel.Quorum, answers, 0);
+        cluster[1].Partition().Produce(cluster.Batch(1, 7, 5), AckLevel.Quorum, responses, 0);
         cluster.Run(100);
-        Assert.False(answers.Has(0));
+        Assert.False(responses.Has(0));
         Assert.True(cluster[1].Partition().Status.IsLeader);
         cluster.Run(3000);
 
-        Assert.Equal(ProduceStatus.NotLeader, answers[0].Status);
+        Assert.Equal(ProduceStatus.NotLeader, responses[0].Status);
         cluster.Run(RejectedBatches.Expiration);
         Assert.Equal(ProduceStatus.OutOfOrderSequence, cluster.Produce(0, producerId: 7, sequence: 5).Status);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce(0, producerId: 7, sequence: 1).Status);
     }
 
-    private static TestCluster WithPreferredBrokerJustRestarted()
+    private static ReplicationTestCluster WithPreferredBrokerJustRestarted()
     {
         var cluster = Ready(partitions: 1);
         Prefer(cluster, 1);
@@ -348,7 +348,7 @@ public sealed class LeadershipTests
         return cluster;
     }
 
-    private static void Prefer(TestCluster cluster, int id)
+    private static void Prefer(ReplicationTestCluster cluster, int id)
     {
         foreach (var node in cluster.Nodes.Where(n => n.IsUp))
         {
@@ -356,9 +356,9 @@ public sealed class LeadershipTests
         }
     }
 
-    private static TestCluster Ready(int partitions)
+    private static ReplicationTestCluster Ready(int partitions)
     {
-        var cluster = new TestCluster();
+        var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         for (var p = 0; p < partitions; p++) cluster.Open(p);
         cluster.RunUntil(() => Enumerable.Range(0, partitions).All(p => cluster.Leader(p)?.Partition(p).Status.CanServe == true), 300, "leaders");

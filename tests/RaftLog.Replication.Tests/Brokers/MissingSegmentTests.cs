@@ -77,9 +77,9 @@ public sealed class MissingSegmentTests
         Assert.Equal(expected, errors.Lines.Count(static line => line.Level >= LogLevel.Error && line.Text.StartsWith("Missing segments in orders-0", StringComparison.Ordinal)));
     }
 
-    private static TestCluster Filled()
+    private static ReplicationTestCluster Filled()
     {
-        var cluster = new TestCluster();
+        var cluster = new ReplicationTestCluster();
         cluster.Open(settings: new PartitionSettings { SegmentBytes = 8192 });
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 100);

@@ -9,7 +9,7 @@ namespace RaftLog.Replication.Tests.Brokers;
 public sealed class NewLeaderTests
 {
     [Fact]
-    public async Task What_comes_before_its_predecessor_is_to_be_sent_again_and_a_gap_that_stays_is_one()
+    public async Task An_early_batch_gets_a_retriable_error_and_a_persistent_gap_is_out_of_order()
     {
         using var cluster = await MovedAsync();
 
@@ -25,7 +25,7 @@ public sealed class NewLeaderTests
     [Fact]
     public void A_leader_that_a_reassignment_has_just_left_alone_waits_for_the_predecessor_too()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Assert.Equal(ProduceStatus.Ok, Produce(cluster, 7, 0));
@@ -52,7 +52,7 @@ public sealed class NewLeaderTests
     [Fact]
     public void A_producer_that_outlived_an_earlier_topic_of_the_name_goes_on_at_once()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(0);
         cluster.RunUntil(() => cluster.Leader(0)?.Partition(0).Status.CanServe == true, 300, "a leader");
@@ -73,7 +73,7 @@ public sealed class NewLeaderTests
     }
 
     [Fact]
-    public async Task What_was_sent_behind_a_batch_that_another_broker_refused_waits_for_it_though_nobody_knows_the_producer()
+    public async Task Batches_behind_one_that_another_broker_rejected_wait_for_it_even_for_an_unknown_producer()
     {
         using var cluster = await MovedAsync();
 
@@ -85,7 +85,7 @@ public sealed class NewLeaderTests
     [Fact]
     public void A_leader_that_died_stays_known_with_its_epoch_until_another_leads()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(0);
         cluster.RunUntil(() => cluster.Leader(0)?.Partition(0).Status.CanServe == true, 300, "a leader");
@@ -106,9 +106,9 @@ public sealed class NewLeaderTests
     }
 
     /// <summary>A partition that has changed hands; producer 7 has written its batch 0.</summary>
-    private static async Task<TestCluster> MovedAsync()
+    private static async Task<ReplicationTestCluster> MovedAsync()
     {
-        var cluster = new TestCluster();
+        var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(0);
         cluster.RunUntil(() => cluster.Leader(0)?.Partition(0).Status.CanServe == true, 300, "a leader");
@@ -121,5 +121,5 @@ public sealed class NewLeaderTests
         return cluster;
     }
 
-    private static ProduceStatus Produce(TestCluster cluster, long producer, int sequence) => cluster.Produce(0, producer, sequence).Status;
+    private static ProduceStatus Produce(ReplicationTestCluster cluster, long producer, int sequence) => cluster.Produce(0, producer, sequence).Status;
 }

@@ -19,7 +19,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_replica_found_damaged_or_missing_at_a_start_is_complete_again_soon(bool isMissing)
+    public void A_replica_found_corrupt_or_missing_at_a_start_is_complete_again_soon(bool isMissing)
     {
         using var cluster = Ready();
         Fill(cluster, 60);
@@ -43,7 +43,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void What_a_later_release_has_written_is_left_for_it()
+    public void Data_written_by_a_later_release_is_left_untouched()
     {
         using var cluster = Ready();
         Fill(cluster, 5);
@@ -109,7 +109,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void Damage_found_by_a_read_while_the_broker_runs_is_repaired_without_a_restart()
+    public void Corruption_found_by_a_read_while_the_broker_runs_is_repaired_without_a_restart()
     {
         using var cluster = Ready();
         Fill(cluster, 80);
@@ -130,7 +130,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_damaged_replica_that_cannot_be_set_aside_yet_is_tried_again()
+    public void A_corrupt_replica_that_cannot_be_set_aside_yet_is_tried_again()
     {
         using var cluster = Ready(new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         Fill(cluster, 80);
@@ -246,7 +246,7 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Two_that_are_damaged_are_set_aside_one_after_the_other_has_everything_again(bool isFoundAtStart)
+    public void Two_that_are_corrupt_are_set_aside_one_after_the_other_has_everything_again(bool isFoundAtStart)
     {
         using var cluster = Ready();
         Fill(cluster, 80);
@@ -274,7 +274,7 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void A_damaged_replica_keeps_its_log_while_the_others_have_not_synced_what_it_has()
+    public void A_corrupt_replica_keeps_its_log_while_the_others_have_not_synced_what_it_has()
     {
         using var cluster = Ready();
         Fill(cluster, 60);
@@ -296,9 +296,9 @@ public sealed class RefillTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void One_of_two_that_is_damaged_is_repaired_from_the_other(bool isFoundByReader)
+    public void One_of_two_that_is_corrupt_is_repaired_from_the_other(bool isFoundByReader)
     {
-        using var cluster = new TestCluster(nodes: 2);
+        using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: SmallSegments);
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
@@ -319,7 +319,7 @@ public sealed class RefillTests
     [Fact]
     public void One_of_two_that_has_lost_the_end_of_its_log_helps_to_elect_the_other_and_gets_it_back()
     {
-        using var cluster = new TestCluster(nodes: 2);
+        using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
@@ -343,7 +343,7 @@ public sealed class RefillTests
     [InlineData(CrashMode.LosingAllUnsynced)]
     public void One_of_two_that_has_lost_the_end_of_its_log_is_a_suspect_wherever_its_start_breaks_off(CrashMode mode)
     {
-        using var cluster = new TestCluster(nodes: 2);
+        using var cluster = new ReplicationTestCluster(nodes: 2);
         cluster.Open(settings: new PartitionSettings());
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
@@ -357,11 +357,11 @@ public sealed class RefillTests
             file.SyncData();
         }
 
-        var damaged = node.Disk;
+        var corrupt = node.Disk;
         var isThrough = false;
         for (var changes = 0; !isThrough; changes++)
         {
-            var disk = damaged.Clone();
+            var disk = corrupt.Clone();
             node.Restore(disk);
             var left = changes;
             disk.BeforeChange = (_, _) => disk.IsDown |= left-- == 0;
@@ -376,9 +376,9 @@ public sealed class RefillTests
     }
 
     [Fact]
-    public void The_only_voter_keeps_its_log_whoever_learns_from_it()
+    public void The_only_voter_keeps_its_log_regardless_of_learners()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(settings: SmallSegments, nodes: 1);
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         Fill(cluster, 60);
@@ -421,26 +421,26 @@ public sealed class RefillTests
     internal static bool IsWhole(TestNode node) =>
         node.Partition() is { IsRefilling: false, Corruption: null } partition && partition.Status.Health == ReplicaHealth.Healthy;
 
-    private static TestCluster Ready(ReplicationOptions? options = null)
+    private static ReplicationTestCluster Ready(ReplicationOptions? options = null)
     {
-        var cluster = new TestCluster(3, options);
+        var cluster = new ReplicationTestCluster(3, options);
         cluster.Run(300);
         cluster.Open(settings: SmallSegments);
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
         return cluster;
     }
 
-    internal static void Fill(TestCluster cluster, int batches)
+    internal static void Fill(ReplicationTestCluster cluster, int batches)
     {
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
         for (var i = 0; i < batches; i++)
         {
-            cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, answers, i);
+            cluster.Leader()!.Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, responses, i);
             if (i % 5 == 0) cluster.Settle();
         }
 
-        cluster.RunUntil(() => answers.Count == batches, 3000, "filled");
-        Assert.All(Enumerable.Range(0, batches), i => Assert.Equal(ProduceStatus.Ok, answers[i].Status));
+        cluster.RunUntil(() => responses.Count == batches, 3000, "filled");
+        Assert.All(Enumerable.Range(0, batches), i => Assert.Equal(ProduceStatus.Ok, responses[i].Status));
     }
 
     internal static string FolderOf(TestNode node) =>
@@ -461,7 +461,7 @@ public sealed class RefillTests
         replica.ReportCorruption(new LogCorruption(CorruptionKind.BadSnapshot, FolderOf(node), 0, replica.Store.FirstIndex, "planted"));
     }
 
-    internal static void AssertEqualLogs(TestCluster cluster) => AssertEqualLogs(cluster.Nodes);
+    internal static void AssertEqualLogs(ReplicationTestCluster cluster) => AssertEqualLogs(cluster.Nodes);
 
     internal static void AssertEqualLogs(IEnumerable<TestNode> nodes)
     {

@@ -70,7 +70,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_member_whose_answer_arrives_together_with_its_consent_to_sleep_is_reported_in_sync()
+    public void A_member_whose_response_arrives_together_with_its_consent_to_sleep_is_reported_in_sync()
     {
         var (slept, lost) = (0, new List<int>());
         for (var millisecondsAway = 1000; millisecondsAway < 1300; millisecondsAway += 10)
@@ -98,7 +98,7 @@ public sealed class ReportTests
     [Fact]
     public void A_broker_that_restarted_counts_again_also_when_the_thread_that_tells_its_leaders_is_slow()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(0);
         cluster.Open(1);
@@ -148,7 +148,7 @@ public sealed class ReportTests
     [InlineData(3)]
     public void A_broker_that_comes_back_without_its_replica_brings_nobody_into_sync(int replicas)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         int[] nodes = [.. Enumerable.Range(1, replicas)];
         cluster.Open(nodes: nodes);
@@ -169,7 +169,7 @@ public sealed class ReportTests
     }
 
     [Fact]
-    public void A_follower_that_answers_and_makes_nothing_durable_falls_out_of_sync_after_the_lag_allowed()
+    public void A_follower_that_responds_and_makes_nothing_durable_falls_out_of_sync_after_the_lag_allowed()
     {
         using var cluster = Ready(out _, new ReplicationOptions { ReplicaLagMax = TimeSpan.FromSeconds(2), MaintenanceInterval = TimeSpan.FromHours(1) });
         cluster[3].Flushes = false;
@@ -197,7 +197,7 @@ public sealed class ReportTests
             cluster[3].Flushes = i % 3 == 2;
             cluster.Settle();
             cluster[3].Flushes = false;
-            partition.Produce(cluster.Batch(), AckLevel.Quorum, new Answers(), i);
+            partition.Produce(cluster.Batch(), AckLevel.Quorum, new RecordingProduceObserver(), i);
             cluster.Run(10);
             Assert.Equal(3, partition.InSyncCount);
         }
@@ -224,12 +224,12 @@ public sealed class ReportTests
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
         cluster[2].Kill();
         cluster.Run(900);
-        var answers = new Answers();
+        var responses = new RecordingProduceObserver();
 
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Leader, answers, 1);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Leader, responses, 1);
 
-        Assert.Equal((ProduceStatus.NotEnoughReplicas, ProduceStatus.Ok), (answers[0].Status, answers[1].Status));
+        Assert.Equal((ProduceStatus.NotEnoughReplicas, ProduceStatus.Ok), (responses[0].Status, responses[1].Status));
         cluster[2].Start();
         cluster.Run(300);
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -241,11 +241,11 @@ public sealed class ReportTests
         using var cluster = Ready(out _, settings: new PartitionSettings { MinInSyncReplicas = 3 });
         cluster.RunUntil(() => cluster.Nodes.All(n => n.Host!.QuiescedCount == 1), 5000, "asleep");
 
-        var answers = new Answers();
-        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        cluster[1].Partition().Produce(cluster.Batch(), AckLevel.Quorum, responses, 0);
         cluster.Settle();
 
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
     }
 
     [Fact]
@@ -290,9 +290,9 @@ public sealed class ReportTests
         Assert.Equal((2, 2), (report.Leader.Value, report.Term.Value));
     }
 
-    private static TestCluster Ready(out List<PartitionReport> reports, ReplicationOptions? options = null, PartitionSettings? settings = null)
+    private static ReplicationTestCluster Ready(out List<PartitionReport> reports, ReplicationOptions? options = null, PartitionSettings? settings = null)
     {
-        var cluster = new TestCluster(options: options);
+        var cluster = new ReplicationTestCluster(options: options);
         cluster.Run(300);
         cluster.Open(settings: settings);
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Partition().Status.CanServe, 200, "a leader");

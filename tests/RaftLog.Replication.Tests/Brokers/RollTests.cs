@@ -12,7 +12,7 @@ public sealed class RollTests
     [Fact]
     public void A_replica_that_gets_imported_records_all_at_once_keeps_them_apart_by_their_age()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(settings: new PartitionSettings { SegmentMs = DayMs });
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
@@ -20,7 +20,7 @@ public sealed class RollTests
         cluster.CutBoth(3, 2);
         var nowMs = cluster.Time.GetUtcNow().ToUnixTimeMilliseconds();
         for (var day = 30; day >= 0; day -= 5)
-            cluster.Leader()!.Partition().Produce(cluster.Batch(timestampMs: nowMs - (day * DayMs)), AckLevel.Quorum, new Answers(), 0);
+            cluster.Leader()!.Partition().Produce(cluster.Batch(timestampMs: nowMs - (day * DayMs)), AckLevel.Quorum, new RecordingProduceObserver(), 0);
         cluster.RunUntil(() => cluster.Leader()!.Partition().Status.HighWatermark.Value == 7, 300, "committed by two");
 
         cluster.Heal();
@@ -32,7 +32,7 @@ public sealed class RollTests
     [Fact]
     public void A_replica_that_gets_old_records_without_a_time_all_at_once_keeps_them_together()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open(settings: new PartitionSettings { SegmentMs = 1000 });
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 300, "a leader");
@@ -52,7 +52,7 @@ public sealed class RollTests
     [Fact]
     public void A_replica_that_gets_old_commands_all_at_once_keeps_them_together()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var id = new RaftGroupId(new Guid("99999999-2222-3333-4444-555555555555"), 0);
         var groups = cluster.Nodes.Select(node => node.Host!.OpenStateMachine(
@@ -72,15 +72,15 @@ public sealed class RollTests
         Assert.All(groups, static group => Assert.Equal((1, 2), (group.Replica.Store.FirstIndex.Value, group.Replica.Store.SegmentBoundaries.Length)));
     }
 
-    private static void ProduceUntimed(TestCluster cluster, int count)
+    private static void ProduceUntimed(ReplicationTestCluster cluster, int count)
     {
         var partition = cluster.Leader()!.Partition();
-        var answers = new Answers();
-        for (var i = 0; i < count; i++) partition.Produce(cluster.Batch(timestampMs: -1), AckLevel.Quorum, answers, i);
-        cluster.RunUntil(() => answers.Count == count, 300, "committed by two");
+        var responses = new RecordingProduceObserver();
+        for (var i = 0; i < count; i++) partition.Produce(cluster.Batch(timestampMs: -1), AckLevel.Quorum, responses, i);
+        cluster.RunUntil(() => responses.Count == count, 300, "committed by two");
     }
 
-    private static void Command(TestCluster cluster, StateMachineReplica leader, int count)
+    private static void Command(ReplicationTestCluster cluster, StateMachineReplica leader, int count)
     {
         for (var i = 0; i < count; i++)
         {

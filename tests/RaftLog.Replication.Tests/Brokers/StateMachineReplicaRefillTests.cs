@@ -19,9 +19,9 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(1, 8)]
     [InlineData(3, 8)]
     [InlineData(3, 300)]
-    public void A_replica_found_damaged_while_the_broker_runs_has_everything_again_soon(int victim, int commands)
+    public void A_replica_found_corrupt_while_the_broker_runs_has_everything_again_soon(int victim, int commands)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < commands; i++) Say(cluster, groups, words, $"word {i}");
@@ -41,9 +41,9 @@ public sealed class StateMachineReplicaRefillTests
     }
 
     [Fact]
-    public void A_replica_found_damaged_at_a_start_stays_closed_until_it_reaches_another_replica()
+    public void A_replica_found_corrupt_at_a_start_stays_closed_until_it_reaches_another_replica()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
@@ -72,7 +72,7 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(3)]
     public void Replicas_that_are_closed_for_corruption_in_different_entries_repair_each_other_without_a_leader(int corrupt)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
@@ -98,7 +98,7 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(true)]
     public void A_log_that_has_lost_its_end_does_not_pass_for_whole_at_a_later_start(bool isStopped)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 8; i++) Say(cluster, groups, words, $"word {i}");
@@ -122,9 +122,9 @@ public sealed class StateMachineReplicaRefillTests
     }
 
     [Fact]
-    public void Those_who_joined_since_the_group_was_created_fill_a_damaged_replica_as_well()
+    public void Those_who_joined_since_the_group_was_created_fill_a_corrupt_replica_as_well()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster, voters: 2);
         Say(cluster, groups, words, "the first word");
@@ -154,14 +154,14 @@ public sealed class StateMachineReplicaRefillTests
     [InlineData(3)]
     public void A_replica_that_a_failed_sync_has_stopped_goes_on_from_its_own_log(int victim)
     {
-        using var cluster = new TestCluster(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+        using var cluster = new ReplicationTestCluster(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 300; i++) Say(cluster, groups, words, $"word {i}");
         var stopped = groups[victim - 1].Replica;
 
         cluster[victim].Disk.Inject(new SimulatedFault(DiskOperation.SyncData, ".log"));
-        groups[0].Submit(new Saying("lost or not"));
+        groups[0].Submit(new AppendWordCommand("lost or not"));
         cluster.RunUntil(() => groups.Exists(g => g.Status.CanServe) && groups[victim - 1].Replica != stopped, 8000, "a leader, and a replica opened anew");
         Say(cluster, groups, words, "the last word");
         cluster.Run(1000);
@@ -176,14 +176,14 @@ public sealed class StateMachineReplicaRefillTests
     [Fact]
     public void A_deposed_leader_that_cannot_read_what_it_keeps_has_everything_again_soon()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         var (words, groups) = Open(cluster);
         for (var i = 0; i < 5; i++) Say(cluster, groups, words, $"word {i}");
         var deposed = groups[0].Replica;
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        groups[0].Submit(new Saying("heard by nobody"));
+        groups[0].Submit(new AppendWordCommand("heard by nobody"));
         cluster.RunUntil(() => groups[1].Status.CanServe || groups[2].Status.CanServe, 6000, "another leader");
         cluster[1].Disk.FlipBit("words/00000000000000000001.log", 128 + 64 + 64 + 2, 3);
 
@@ -194,28 +194,28 @@ public sealed class StateMachineReplicaRefillTests
         Assert.Equal(["word 0", "word 1", "word 2", "word 3", "word 4"], words[0].Said);
     }
 
-    private static (List<Words> Words, List<StateMachineReplica> Groups) Open(TestCluster cluster, int voters = 3)
+    private static (List<WordListState> Words, List<StateMachineReplica> Groups) Open(ReplicationTestCluster cluster, int voters = 3)
     {
-        var words = cluster.Nodes.Select(_ => new Words()).ToList();
+        var words = cluster.Nodes.Select(_ => new WordListState()).ToList();
         var groups = cluster.Nodes.Select((n, i) => OpenOn(cluster, n, words[i], voters)).ToList();
         cluster.RunUntil(() => groups[0].Status.CanServe, 300, "a leader");
         return (words, groups);
     }
 
-    private static StateMachineReplica OpenOn(TestCluster cluster, TestNode node, Words words, int voters = 3) => node.Host!.OpenStateMachine(
+    private static StateMachineReplica OpenOn(ReplicationTestCluster cluster, TestNode node, WordListState words, int voters = 3) => node.Host!.OpenStateMachine(
         Id, "words", [.. cluster.Nodes.Take(voters).Select(m => m.Member)], words, new StateMachineReplicaSettings { SegmentBytes = 4096 });
 
-    private static void Say(TestCluster cluster, List<StateMachineReplica> groups, List<Words> words, string word)
+    private static void Say(ReplicationTestCluster cluster, List<StateMachineReplica> groups, List<WordListState> words, string word)
     {
         var leader = groups.FindIndex(g => g.Status.CanServe);
-        var said = new Saying(word);
+        var said = new AppendWordCommand(word);
         groups[leader].Submit(said);
         cluster.RunUntil(() => said.Outcome is not null, 2000, word);
         Assert.Equal(CommandOutcome.Committed, said.Outcome);
         Assert.Equal(word, words[leader].Said[^1]);
     }
 
-    private sealed class Saying(string word) : ReplicatedCommand
+    private sealed class AppendWordCommand(string word) : ReplicatedCommand
     {
         private static readonly PayloadPool Payloads = new();
 
@@ -226,7 +226,7 @@ public sealed class StateMachineReplicaRefillTests
         protected internal override void Completed(CommandOutcome outcome) => Outcome = outcome;
     }
 
-    private sealed class Words : IReplicatedState
+    private sealed class WordListState : IReplicatedState
     {
         internal List<string> Said { get; } = [];
 

@@ -11,7 +11,7 @@ public sealed class StuckLeaderTests
     [InlineData(false)]
     public void A_new_leader_that_cannot_bring_anybody_up_to_date_repairs_its_log_or_leaves_it_to_one_that_can(bool canRepair)
     {
-        using var cluster = new TestCluster(4);
+        using var cluster = new ReplicationTestCluster(4);
         cluster.Run(300);
         cluster.Open(0, new PartitionSettings { SegmentBytes = 8192 }, 2, 1, 3, 4);
         cluster.RunUntil(() => cluster.Leader() == cluster[2] && cluster[2].Partition().Status.CanServe, 500, "a leader");
@@ -40,14 +40,14 @@ public sealed class StuckLeaderTests
     [Fact]
     public void A_leader_whose_only_copy_of_an_uncommitted_entry_is_corrupt_steps_down_once_the_others_can_elect()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings { SegmentBytes = 8192 }, 1, 2, 3);
         cluster.RunUntil(() => cluster[1].Partition().Status.CanServe, 500, "a leader");
         RefillTests.Fill(cluster, 3);
         cluster.Run(100);
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        for (var i = 0; i < 80; i++) cluster[1].Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, new Answers(), i);
+        for (var i = 0; i < 80; i++) cluster[1].Partition().Produce(cluster.Batch(valueBytes: 200), AckLevel.Quorum, new RecordingProduceObserver(), i);
         cluster.Run(100);
         foreach (var node in cluster.Nodes) node.Kill(isNoticed: true);
         cluster[1].Disk.FlipBit($"{RefillTests.FolderOf(cluster[1])}/00000000000000000001.log", 4000, 3);

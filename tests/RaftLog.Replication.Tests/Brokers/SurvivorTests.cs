@@ -20,7 +20,7 @@ public class SurvivorTests
         cluster.Run(3000);
         Assert.Null(cluster.Leader());
 
-        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart));
+        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
         Open(cluster, 1);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -29,7 +29,7 @@ public class SurvivorTests
         foreach (var id in new[] { 2, 3 })
         {
             cluster[id].Start(opens: false);
-            cluster[id].Host!.UncleanRecovery.Follow(TestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
+            cluster[id].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
             Open(cluster, id);
         }
 
@@ -51,7 +51,7 @@ public class SurvivorTests
         Assert.Equal(ProduceStatus.Ok, before.End(7, commitsFirst).Status);
         cluster[1].Kill();
         cluster[2].Kill();
-        Assert.True(cluster[3].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart));
+        Assert.True(cluster[3].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
         Open(cluster, 3);
         cluster.RunUntil(() => cluster[3].Partition().Status.CanServe, 2000, "the survivor leads");
         var after = new TransactionSteps(cluster[3].Partition(), () => cluster.Run(20));
@@ -68,13 +68,13 @@ public class SurvivorTests
     {
         using var cluster = WithRecords(5);
         cluster[1].Kill();
-        foreach (var id in new[] { 2, 3 }) cluster[id].Host!.UncleanRecovery.Follow(TestCluster.Group(), Orders, Restart, hasLeader: false, isAssigned: true);
+        foreach (var id in new[] { 2, 3 }) cluster[id].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: false, isAssigned: true);
 
         cluster.Run(5000);
 
         Assert.Null(cluster.Leader());
         Assert.All([cluster[2], cluster[3]], static n => Assert.False(n.Has(0)));
-        Assert.All([cluster[2], cluster[3]], static n => Assert.True(n.Host!.UncleanRecovery.IsOutdated(TestCluster.Group(), Restart)));
+        Assert.All([cluster[2], cluster[3]], static n => Assert.True(n.Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart)));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public class SurvivorTests
         cluster[2].Kill();
         cluster[3].Kill();
         cluster.Heal();
-        cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart);
+        cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart);
         Open(cluster, 1);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -102,8 +102,8 @@ public class SurvivorTests
         Assert.Equal(8, cluster[2].Partition().Status.LogEndOffset.Value);
 
         // The metadata arrive.
-        Assert.True(cluster[2].Host!.UncleanRecovery.IsOutdated(TestCluster.Group(), Restart));
-        cluster[2].Host!.UncleanRecovery.Follow(TestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
+        Assert.True(cluster[2].Host!.UncleanRecovery.IsOutdated(ReplicationTestCluster.Group(), Restart));
+        cluster[2].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: true, isAssigned: true);
         Open(cluster, 2);
         cluster.RunUntil(() => cluster[2].Partition().Status.HighWatermark.Value == 6, 10_000, "it has what the survivor has");
         Assert.Single(cluster[2].Disk.ListDirectories(DataDirectory.QuarantineDirectory));
@@ -116,12 +116,12 @@ public class SurvivorTests
         cluster[1].Kill();
         cluster[3].Kill();
         var survivors = cluster[2].Host!.UncleanRecovery;
-        survivors.Follow(TestCluster.Group(), Orders, Restart, hasLeader: false, isAssigned: true);
+        survivors.Follow(ReplicationTestCluster.Group(), Orders, Restart, hasLeader: false, isAssigned: true);
 
-        var left = Assert.Single(survivors.Describe(TestCluster.Group(), Orders, Restart));
+        var left = Assert.Single(survivors.Describe(ReplicationTestCluster.Group(), Orders, Restart));
         Assert.Equal((true, false, false, 5), (left.IsClosed, left.IsCorrupt, left.IsLeader, left.EndOffset.Value));
 
-        Assert.True(survivors.ContinueAsSoleVoter(TestCluster.Group(), Orders, new Term(Restart.Value + 1)));
+        Assert.True(survivors.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, new Term(Restart.Value + 1)));
         Open(cluster, 2);
         cluster.RunUntil(() => cluster.Leader() == cluster[2], 2000, "the second survivor leads");
         Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -135,15 +135,15 @@ public class SurvivorTests
         cluster[2].Kill();
         cluster[3].Kill();
         cluster[1].Flushes = false;
-        cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart);
+        cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart);
         cluster[1].Kill();
         cluster[1].Flushes = true;
         cluster[1].Start(opens: false);
 
         Assert.Throws<InvalidHardStateException>(() => Open(cluster, 1));
 
-        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart));
-        Assert.False(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(TestCluster.Group(), Orders, Restart));
+        Assert.True(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
+        Assert.False(cluster[1].Host!.UncleanRecovery.ContinueAsSoleVoter(ReplicationTestCluster.Group(), Orders, Restart));
         Open(cluster, 1);
         cluster.RunUntil(() => cluster.Leader() == cluster[1], 2000, "the survivor leads");
         Assert.Equal(5, cluster[1].Partition().Status.HighWatermark.Value);
@@ -157,12 +157,12 @@ public class SurvivorTests
 
         foreach (var node in cluster.Nodes)
         {
-            var log = Assert.Single(node.Host!.UncleanRecovery.Describe(TestCluster.Group(), Orders, Term.Zero));
+            var log = Assert.Single(node.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero));
             Assert.Equal((node.Member, node == leader, 2), (log.Self, log.IsLeader, log.EndOffset.Value));
             Assert.Equal((node.Partition().Status.LeaderEpoch, 3), (log.LastTerm, log.Configuration!.Voters.Count));
         }
 
-        Assert.Empty(leader.Host!.UncleanRecovery.Describe(TestCluster.Group(7), new TopicPartition("orders", 7), Term.Zero));
+        Assert.Empty(leader.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(7), new TopicPartition("orders", 7), Term.Zero));
     }
 
     [Fact]
@@ -175,12 +175,12 @@ public class SurvivorTests
         foreach (var node in cluster.Nodes.Where(n => n != leader)) node.Kill();
         cluster.Run(5000);
 
-        Assert.False(Assert.Single(leader.Host!.UncleanRecovery.Describe(TestCluster.Group(), Orders, Term.Zero)).IsLeader);
+        Assert.False(Assert.Single(leader.Host!.UncleanRecovery.Describe(ReplicationTestCluster.Group(), Orders, Term.Zero)).IsLeader);
     }
 
-    private static TestCluster WithRecords(int count)
+    private static ReplicationTestCluster WithRecords(int count)
     {
-        var cluster = new TestCluster();
+        var cluster = new ReplicationTestCluster();
         cluster.Open();
         cluster.RunUntil(() => cluster.Leader()?.Partition().Status.CanServe == true, 5000, "a leader");
         for (var i = 0; i < count; i++) Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
@@ -188,6 +188,6 @@ public class SurvivorTests
         return cluster;
     }
 
-    private static void Open(TestCluster cluster, int node) =>
-        cluster[node].Host!.OpenPartition(TestCluster.Group(), Orders, [.. cluster.Nodes.Select(static n => n.Member)], new PartitionSettings());
+    private static void Open(ReplicationTestCluster cluster, int node) =>
+        cluster[node].Host!.OpenPartition(ReplicationTestCluster.Group(), Orders, [.. cluster.Nodes.Select(static n => n.Member)], new PartitionSettings());
 }

@@ -10,7 +10,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void An_older_copy_and_a_broker_that_was_away_do_not_elect_a_leader_without_the_records_they_lack()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         Produce(cluster, 3);
         cluster[3].Kill(isNoticed: true);
@@ -38,7 +38,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void A_sound_majority_fills_up_a_copy_by_itself()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         Produce(cluster, 1);
         var backup = cluster[2].Disk.Copy();
@@ -58,7 +58,7 @@ public sealed class SuspectMarkerTests
     [InlineData(true)]
     public void A_replica_that_a_copy_has_never_heard_of_is_no_new_one(bool followsSurvivor)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         var backup = cluster[2].Disk.Copy();
         cluster.Open();
         Produce(cluster, 3);
@@ -71,7 +71,7 @@ public sealed class SuspectMarkerTests
         cluster[2].Start(opens: !followsSurvivor);
         if (followsSurvivor)
         {
-            cluster[2].Host!.UncleanRecovery.Follow(TestCluster.Group(), new TopicPartition("orders", 0), new Term(1), hasLeader: true, isAssigned: true);
+            cluster[2].Host!.UncleanRecovery.Follow(ReplicationTestCluster.Group(), new TopicPartition("orders", 0), new Term(1), hasLeader: true, isAssigned: true);
             cluster.OpenOn(2);
         }
 
@@ -86,7 +86,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void The_only_replica_of_a_partition_may_be_copied_freely()
     {
-        using var cluster = new TestCluster(nodes: 1);
+        using var cluster = new ReplicationTestCluster(nodes: 1);
         cluster.Open();
         Produce(cluster, 3);
         var backup = cluster[1].Disk.Copy();
@@ -105,7 +105,7 @@ public sealed class SuspectMarkerTests
     [InlineData(false)]
     public void A_copy_from_before_the_others_joined_does_not_lead_without_them(bool syncsBeforeAck)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings { SyncsBeforeAck = syncsBeforeAck }, 1);
         Produce(cluster, 3);
         var backup = cluster[1].Disk.Copy();
@@ -123,7 +123,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void Copies_from_before_the_partition_was_moved_away_elect_nobody_among_themselves()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(0, new PartitionSettings(), 1, 2);
         Produce(cluster, 3);
         var copies = new[] { 1, 2 }.Select(id => (Id: id, Disk: cluster[id].Disk.Copy())).ToList();
@@ -143,7 +143,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void All_that_were_copied_at_rest_elect_a_leader_though_one_has_missed_a_change_of_members()
     {
-        using var cluster = new TestCluster(nodes: 4);
+        using var cluster = new ReplicationTestCluster(nodes: 4);
         cluster.Open(0, new PartitionSettings(), 1, 2, 3);
         Produce(cluster, 3);
         if (cluster.Leader() == cluster[1])
@@ -172,7 +172,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void The_only_copy_does_not_wait_for_replicas_that_have_left_since_they_were_reported()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         Produce(cluster, 3);
         cluster[1].Partition().TransferLeadershipAsync(new NodeId(1));
@@ -194,7 +194,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void A_replica_that_is_open_falls_under_suspicion_durably_before_it_is_called_so()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         Produce(cluster, 3);
         var follower = cluster.Nodes.First(n => n != cluster.Leader());
@@ -218,7 +218,7 @@ public sealed class SuspectMarkerTests
     [Fact]
     public void A_leader_that_has_committed_holds_everything_and_stays()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open();
         Produce(cluster, 3);
         var leader = cluster.Leader()!;
@@ -230,7 +230,7 @@ public sealed class SuspectMarkerTests
         Assert.Equal((leader, false), (cluster.Leader(), leader.Partition().Replica.Node.IsSuspect));
     }
 
-    private static void Produce(TestCluster cluster, int batches)
+    private static void Produce(ReplicationTestCluster cluster, int batches)
     {
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Partition().Replica.CanServe, 20_000, "a leader");
         for (var i = 0; i < batches; i++) Assert.Equal(Partitions.ProduceStatus.Ok, cluster.Produce().Status);

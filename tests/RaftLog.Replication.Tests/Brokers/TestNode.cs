@@ -10,7 +10,7 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Replication.Tests.Brokers;
 
 /// <summary>One broker's machine, with a process that can be killed and started again.</summary>
-internal sealed class TestNode(TestCluster cluster, NodeId id)
+internal sealed class TestNode(ReplicationTestCluster cluster, NodeId id)
 {
     private readonly Guid _uuid = new(id.Value, 0, 0, [1, 2, 3, 4, 5, 6, 7, 8]);
     private readonly List<(int Partition, IReadOnlyList<Member> Voters, PartitionSettings Settings)> _opened = [];
@@ -53,10 +53,10 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     /// <summary>How far this machine's wall clock is ahead of the others'.</summary>
     internal TimeSpan ClockOffset { get; set; }
 
-    internal bool Has(int partition) => Host is { } host && host.TryGet(TestCluster.Group(partition), out _);
+    internal bool Has(int partition) => Host is { } host && host.TryGet(ReplicationTestCluster.Group(partition), out _);
 
     internal Partition Partition(int partition = 0) =>
-        Host!.TryGet(TestCluster.Group(partition), out var found) ? found : throw new InvalidOperationException($"{partition} is not open on {id}.");
+        Host!.TryGet(ReplicationTestCluster.Group(partition), out var found) ? found : throw new InvalidOperationException($"{partition} is not open on {id}.");
 
     /// <summary>Starts a process: another incarnation, with the partitions that were open before.</summary>
     internal void Start(bool opens = true)
@@ -82,7 +82,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
             Payloads = new PayloadPool(poisonOnReturn: true),
             TailBudget = new TailCacheBudget(1 << 20),
             Transport = _process,
-            Random = new Chance(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
+            Random = new RandomAdapter(new DeterministicRandom((ulong)(id.Value * 1000) + (ulong)_process.Number)),
             Time = _process,
             Loggers = Loggers,
             Options = cluster.Options with { DrainRoundsMax = int.MaxValue },
@@ -115,7 +115,7 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     internal bool DeleteExcluded(PartitionReport report)
     {
         if (!Host!.DeleteExcluded(report.Group, report.Term, report.ConfigurationIndex)) return false;
-        _opened.RemoveAll(o => TestCluster.Group(o.Partition) == report.Group);
+        _opened.RemoveAll(o => ReplicationTestCluster.Group(o.Partition) == report.Group);
         return true;
     }
 
@@ -161,18 +161,18 @@ internal sealed class TestNode(TestCluster cluster, NodeId id)
     }
 
     private void OpenNow(int partition, IReadOnlyList<Member> voters, PartitionSettings settings) =>
-        Host!.OpenPartition(TestCluster.Group(partition), new TopicPartition("orders", partition), voters, settings, Reported, ReportedIndex);
+        Host!.OpenPartition(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters, settings, Reported, ReportedIndex);
 
     private void OpenWitnessNow(int partition, IReadOnlyList<Member> voters) =>
-        Host!.OpenWitness(TestCluster.Group(partition), new TopicPartition("orders", partition), voters);
+        Host!.OpenWitness(ReplicationTestCluster.Group(partition), new TopicPartition("orders", partition), voters);
 
-    private sealed class Chance(DeterministicRandom random) : IRandom
+    private sealed class RandomAdapter(DeterministicRandom random) : IRandom
     {
         public int Next(int exclusiveMax) => random.Next(exclusiveMax);
     }
 
     /// <summary>One run of the broker: its clock and its connections end with it.</summary>
-    private sealed class Process(TestCluster cluster, TestNode node) : TimeProvider, IPeerTransport
+    private sealed class Process(ReplicationTestCluster cluster, TestNode node) : TimeProvider, IPeerTransport
     {
         internal int Number { get; } = cluster.NextProcess();
 

@@ -61,7 +61,7 @@ public sealed class ThreadedClusterTests
         {
             Member[] voters = [.. Enumerable.Range(0, Nodes).Select(i => _machines[new NodeId(1 + ((group + i) % Nodes))].Member)];
             foreach (var (_, machine) in _machines)
-                machine.Host.OpenPartition(TestCluster.Group(group), new TopicPartition("orders", group), voters, new PartitionSettings());
+                machine.Host.OpenPartition(ReplicationTestCluster.Group(group), new TopicPartition("orders", group), voters, new PartitionSettings());
         }
 
         internal void Post(NodeId to, Action<ReplicationHost> delivery)
@@ -76,9 +76,9 @@ public sealed class ThreadedClusterTests
             {
                 token.ThrowIfCancellationRequested();
                 var machine = _machines.Values.FirstOrDefault(m => m.Partition(group).Status.IsLeader) ?? _machines[new NodeId(1 + (attempt % Nodes))];
-                var answer = new Answer();
-                machine.Partition(group).Produce(Batch(group, sequence), AckLevel.Quorum, answer, 0);
-                var outcome = await answer.Task.WaitAsync(token);
+                var response = new AwaitableProduceObserver();
+                machine.Partition(group).Produce(Batch(group, sequence), AckLevel.Quorum, response, 0);
+                var outcome = await response.Task.WaitAsync(token);
                 Assert.NotEqual(ProduceStatus.OutOfOrderSequence, outcome.Status);
                 if (outcome.Status == ProduceStatus.Ok) return outcome.BaseOffset.Value;
                 await Task.Yield();
@@ -105,9 +105,9 @@ public sealed class ThreadedClusterTests
         }
     }
 
-    private sealed class Answer : TaskCompletionSource<ProduceOutcome>, IProduceObserver
+    private sealed class AwaitableProduceObserver : TaskCompletionSource<ProduceOutcome>, IProduceObserver
     {
-        public Answer()
+        public AwaitableProduceObserver()
             : base(TaskCreationOptions.RunContinuationsAsynchronously)
         {
         }
@@ -148,7 +148,7 @@ public sealed class ThreadedClusterTests
                 Payloads = new PayloadPool(poisonOnReturn: true),
                 TailBudget = new TailCacheBudget(1 << 20),
                 Transport = this,
-                Random = new Chance(),
+                Random = new RandomAdapter(),
                 Time = TimeProvider.System,
                 Loggers = NullLoggerFactory.Instance,
                 Options = new ReplicationOptions
@@ -170,7 +170,7 @@ public sealed class ThreadedClusterTests
 
         internal Channel<Action<ReplicationHost>> Deliveries { get; } = Channel.CreateUnbounded<Action<ReplicationHost>>();
 
-        internal Partition Partition(int group) => Host.TryGet(TestCluster.Group(group), out var partition) ? partition : throw new InvalidOperationException();
+        internal Partition Partition(int group) => Host.TryGet(ReplicationTestCluster.Group(group), out var partition) ? partition : throw new InvalidOperationException();
 
         public void Dispose()
         {
@@ -212,7 +212,7 @@ public sealed class ThreadedClusterTests
             }
         }
 
-        private sealed class Chance : IRandom
+        private sealed class RandomAdapter : IRandom
         {
             public int Next(int exclusiveMax) => Random.Shared.Next(exclusiveMax);
         }

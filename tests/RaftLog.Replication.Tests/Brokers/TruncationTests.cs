@@ -12,17 +12,17 @@ public sealed class TruncationTests
     [Fact]
     public void Trap_26_what_waits_at_a_deposed_leader_is_not_answered_by_what_others_commit_in_its_place()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
 
-        var answers = DeposeFirst(cluster);
+        var responses = DeposeFirst(cluster);
 
-        Assert.Equal(ProduceStatus.NotLeader, answers[0].Status);
+        Assert.Equal(ProduceStatus.NotLeader, responses[0].Status);
     }
 
     [Fact]
     public void Trap_28_a_truncated_batch_is_no_duplicate_of_its_own_retry()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         DeposeFirst(cluster);
 
         cluster.Leader()!.Partition().TransferLeadershipAsync(new NodeId(1));
@@ -36,7 +36,7 @@ public sealed class TruncationTests
     [Fact]
     public void Trap_31_what_a_deposed_leader_still_owes_is_not_filled_from_its_present_log()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         DeposeFirst(cluster);
         var (owed, entries) = cluster[1].LastAppend;
         Assert.Equal(new Term(1), owed.Term);
@@ -49,7 +49,7 @@ public sealed class TruncationTests
     [InlineData(CrashMode.LosingAllUnsynced)]
     public void A_log_that_was_truncated_to_nothing_and_then_failed_by_its_disk_is_empty_and_not_lost(CrashMode crash)
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         foreach (var other in new[] { cluster[2], cluster[3] }) other.Disk.Inject(new SimulatedFault(DiskOperation.Write, ".log", Times: int.MaxValue) { Failure = DiskFailure.Full });
         cluster.Open();
@@ -74,7 +74,7 @@ public sealed class TruncationTests
     [Fact]
     public void A_deposed_leader_follows_also_when_a_batch_decays_that_it_keeps()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
 
         DeposeFirst(cluster, decays: true);
 
@@ -82,7 +82,7 @@ public sealed class TruncationTests
     }
 
     /// <summary>The first broker appends a batch that nobody else gets, and then has another leader's entries in its place. Returns what the producer hears.</summary>
-    private static Answers DeposeFirst(TestCluster cluster, bool decays = false)
+    private static RecordingProduceObserver DeposeFirst(ReplicationTestCluster cluster, bool decays = false)
     {
         cluster.Run(300);
         cluster.Open();
@@ -91,13 +91,13 @@ public sealed class TruncationTests
         Assert.Equal(cluster[1], cluster.Leader());
         cluster.CutBoth(1, 2);
         cluster.CutBoth(1, 3);
-        var answers = new Answers();
-        cluster[1].Partition().Produce(cluster.Batch(producerId: 7, sequence: 0), AckLevel.Quorum, answers, 0);
+        var responses = new RecordingProduceObserver();
+        cluster[1].Partition().Produce(cluster.Batch(producerId: 7, sequence: 0), AckLevel.Quorum, responses, 0);
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader != cluster[1], 4000, "another leader");
         cluster.Produce();
         if (decays) cluster[1].Disk.FlipBit($"{cluster[1].Partition().Replica.Store.Directory}/00000000000000000001.log", 128 + 64 + 64 + 80, 3);
         cluster.Heal();
         cluster.RunUntil(() => cluster[1].Partition().Status.HighWatermark.Value == 2, 4000, "the deposed leader follows");
-        return answers;
+        return responses;
     }
 }

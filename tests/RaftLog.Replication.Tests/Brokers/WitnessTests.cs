@@ -82,7 +82,7 @@ public sealed class WitnessTests
         cluster.Run(2000);
         cluster[3].Kill(isNoticed: true);
         cluster[cluster.Leader()!.Id.Value].Kill(isNoticed: true);
-        UnreadableEndTests.LoseEnd(cluster[3]);
+        CorruptTailTests.LoseEnd(cluster[3]);
         cluster[3].Start();
         cluster.Run(10_000);
         Assert.Null(cluster.Leader());
@@ -101,7 +101,7 @@ public sealed class WitnessTests
         for (var i = 0; i < 20; i++) Produce(cluster);
         cluster.Run(2000);
         cluster[3].Kill(isNoticed: true);
-        UnreadableEndTests.LoseEnd(cluster[3]);
+        CorruptTailTests.LoseEnd(cluster[3]);
 
         cluster[3].Start();
         cluster.RunUntil(() => ReplicaOf(cluster[3]) is { Health: ReplicaHealth.Healthy, Node.IsRefilling: false }, 5000, "filled again");
@@ -278,7 +278,7 @@ public sealed class WitnessTests
     [Fact]
     public void A_witness_that_joined_after_a_report_is_not_deleted_on_that_report_and_can_vote()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Open(0, null, 1, 2);
         cluster.RunUntil(() => cluster[1].Partition().Report is not null, 3000, "a report");
         var early = cluster[1].Partition().Report!;
@@ -327,10 +327,10 @@ public sealed class WitnessTests
         var host = cluster[3].Host!;
         Assert.Empty(host.Partitions);
         Assert.Empty(host.ListLeftovers());
-        Assert.Equal([TestCluster.Group()], host.WitnessedPartitions);
-        Assert.Equal([TestCluster.Group()], host.ListReplicas());
+        Assert.Equal([ReplicationTestCluster.Group()], host.WitnessedPartitions);
+        Assert.Equal([ReplicationTestCluster.Group()], host.ListReplicas());
 
-        host.DeletePartitions([(TestCluster.Group(), new TopicPartition("orders", 0))]);
+        host.DeletePartitions([(ReplicationTestCluster.Group(), new TopicPartition("orders", 0))]);
         cluster.Run(100);
         Assert.Empty(host.WitnessedPartitions);
         Assert.Empty(host.ListReplicas());
@@ -341,14 +341,14 @@ public sealed class WitnessTests
     private static bool DeleteWitness(TestNode node, PartitionReport report) =>
         node.Host!.DeleteExcludedWitness(report.Group, new TopicPartition("orders", 0), report.Term, report.ConfigurationIndex);
 
-    private static bool IsDone(TestCluster cluster, Member[] voters) => cluster.Leader() is { } leader
+    private static bool IsDone(ReplicationTestCluster cluster, Member[] voters) => cluster.Leader() is { } leader
         && leader.Partition().Replica.Node.CommittedConfiguration.Equals(RaftConfiguration.Create(voters));
 
     private static RaftReplica ReplicaOf(TestNode node) =>
-        node.Has(0) ? node.Partition().Replica : node.Host!.FindWitness(TestCluster.Group())!;
+        node.Has(0) ? node.Partition().Replica : node.Host!.FindWitness(ReplicationTestCluster.Group())!;
 
     /// <summary>The copies that are up have all records, and the witness knows of them.</summary>
-    private static void AssertWhole(TestCluster cluster, int records)
+    private static void AssertWhole(ReplicationTestCluster cluster, int records)
     {
         cluster.Run(1000);
         var last = cluster.Leader()!.Partition().Replica.CommitIndex;
@@ -356,13 +356,13 @@ public sealed class WitnessTests
         Assert.All(cluster.Nodes.Where(node => node.IsUp && node.Has(0)), node => Assert.Equal(records, node.Partition().Status.HighWatermark.Value));
     }
 
-    private static TestCluster Ready(PartitionSettings? settings = null, ReplicationOptions? options = null)
+    private static ReplicationTestCluster Ready(PartitionSettings? settings = null, ReplicationOptions? options = null)
     {
-        var cluster = new TestCluster(options: options);
+        var cluster = new ReplicationTestCluster(options: options);
         cluster.OpenWithWitness(settings: settings);
         cluster.RunUntil(() => cluster.Leader() is { } leader && leader.Partition().Status.IsLeader, 3000, "a leader");
         return cluster;
     }
 
-    private static void Produce(TestCluster cluster) => Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
+    private static void Produce(ReplicationTestCluster cluster) => Assert.Equal(ProduceStatus.Ok, cluster.Produce().Status);
 }

@@ -18,7 +18,7 @@ public sealed class CompactedPartitionTests : IDisposable
         Compaction = new() { MaxLagMs = 200, DeleteRetentionMs = DeleteRetentionMs },
     };
 
-    private readonly TestCluster _cluster = new(options: new()
+    private readonly ReplicationTestCluster _cluster = new(options: new()
     {
         MaintenanceInterval = TimeSpan.FromMilliseconds(100),
         Cleaner = new() { Interval = TimeSpan.Zero },
@@ -30,7 +30,7 @@ public sealed class CompactedPartitionTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public void An_idle_partition_keeps_the_latest_of_each_key_and_then_sleeps_for_good()
+    public void An_idle_partition_keeps_the_latest_of_each_key_and_then_stays_quiesced()
     {
         Open(Compacted);
         Write("a=1 b=1 c=1");
@@ -419,19 +419,19 @@ public sealed class CompactedPartitionTests : IDisposable
             BaseSequence = options.BaseSequence,
             IsTransactional = options.IsTransactional,
         };
-        return Append(answers => Leader.Produce(batch, AckLevel.Quorum, answers, 0));
+        return Append(responses => Leader.Produce(batch, AckLevel.Quorum, responses, 0));
     }
 
     private void End(ControlRecordType type) =>
-        Append(answers => Leader.AppendMarker(new(type, 7, 0, 0, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds()), MarkerKind.KeepsEpoch, answers, 0));
+        Append(responses => Leader.AppendMarker(new(type, 7, 0, 0, _cluster.Time.GetUtcNow().ToUnixTimeMilliseconds()), MarkerKind.KeepsEpoch, responses, 0));
 
-    private long Append(Action<Answers> append)
+    private long Append(Action<RecordingProduceObserver> append)
     {
-        var answers = new Answers();
-        append(answers);
-        _cluster.RunUntil(() => answers.Has(0), 2000, "an answer");
-        Assert.Equal(ProduceStatus.Ok, answers[0].Status);
-        return answers[0].BaseOffset.Value;
+        var responses = new RecordingProduceObserver();
+        append(responses);
+        _cluster.RunUntil(() => responses.Has(0), 2000, "an answer");
+        Assert.Equal(ProduceStatus.Ok, responses[0].Status);
+        return responses[0].BaseOffset.Value;
     }
 
     /// <summary>Lets time pass until the replicas that are up hold these records, in the same bytes; returns how long that took.</summary>

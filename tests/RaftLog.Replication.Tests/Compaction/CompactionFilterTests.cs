@@ -12,7 +12,7 @@ public sealed class CompactionFilterTests
     private readonly KeyMap _keys = new();
 
     [Fact]
-    public void What_stays_is_what_the_rules_say()
+    public void Retained_records_match_the_rules()
     {
         for (var seed = 0; seed < Seeds; seed++)
         {

@@ -32,7 +32,7 @@ public sealed class TransactionRecoveryTests
     [Fact]
     public void A_deposed_leader_takes_its_marker_back_and_gives_up_its_questions()
     {
-        using var cluster = new TestCluster();
+        using var cluster = new ReplicationTestCluster();
         cluster.Run(300);
         cluster.Open();
         cluster.RunUntil(() => cluster[1].Partition().Status.CanServe, 300, "the first leads");

@@ -72,7 +72,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void What_a_leader_calls_stable_is_open_no_longer()
+    public void No_transaction_is_open_below_the_last_stable_offset()
     {
         Replay(TransactionSteps.Batch(7, 0), TransactionSteps.Batch(8, 0), TransactionSteps.Batch(7, 1));
 

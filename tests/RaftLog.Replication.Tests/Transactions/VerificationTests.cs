@@ -60,7 +60,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public void An_answer_counts_for_its_own_epoch_only()
+    public void A_response_counts_for_its_own_epoch_only()
     {
         var (old, newer) = (_steps.Write(7, 0), _steps.Write(7, 0, epoch: 1));
 
@@ -71,7 +71,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public void What_was_sent_behind_an_unverified_batch_does_not_pass_its_retry()
+    public void Batches_behind_an_unverified_batch_do_not_overtake_its_retry()
     {
         _steps.Write(7, 0);
         _steps.Answer(ProduceStatus.Unverified);
@@ -96,7 +96,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public void What_waits_for_a_coordinator_is_bounded()
+    public void The_coordinator_queue_is_bounded()
     {
         for (var producer = 1; producer <= VerificationGuard.BytesMax / VerificationGuard.BatchBytesMin; producer++) _steps.Write(producer, 0);
 
@@ -106,7 +106,7 @@ public sealed class VerificationTests : IDisposable
     }
 
     [Fact]
-    public void A_partition_that_closes_answers_what_waits()
+    public void Closing_a_partition_completes_pending_requests()
     {
         var batch = _steps.Write(7, 0);
 

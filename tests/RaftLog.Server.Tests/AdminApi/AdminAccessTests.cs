@@ -33,7 +33,7 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task Strangers_learn_a_word_and_who_logs_in_the_rest()
+    public async Task Anonymous_clients_get_only_the_status_and_authenticated_clients_get_details()
     {
         await using var broker = await StartAsync();
 
@@ -55,16 +55,16 @@ public sealed class AdminAccessTests : IDisposable
     [InlineData("Basic", "c3RyYW5nZXI6Zmlyc3Qtc2VjcmV0", "on listener admin: wrong user or password")]
     [InlineData("Basic", "no base64", "on listener admin: malformed PLAIN message")]
     [InlineData("Digest", "YWRtaW46Zmlyc3Qtc2VjcmV0", "on listener admin: malformed PLAIN message")]
-    public async Task A_wrong_login_gets_nobody_in_and_not_even_a_word(string scheme, string parameter, string said)
+    public async Task Wrong_credentials_get_no_access_and_no_information(string scheme, string parameter, string said)
     {
         await using var broker = await StartAsync();
 
         Assert.Equal((HttpStatusCode.Unauthorized, "authentication required\n"), await GetAsync(broker, "/metrics", new(scheme, parameter)));
         Assert.Equal(HttpStatusCode.Unauthorized, (await GetAsync(broker, "/healthz", new(scheme, parameter))).Status);
 
-        Assert.True(_log.Says(said), string.Join('\n', _log.Lines));
-        Assert.False(_log.Says("secret"));
-        Assert.False(_log.Says("'stranger'"));
+        Assert.True(_log.HasMessage(said), string.Join('\n', _log.Lines));
+        Assert.False(_log.HasMessage("secret"));
+        Assert.False(_log.HasMessage("'stranger'"));
     }
 
     [Fact]
@@ -77,9 +77,9 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_may_not_describe_the_cluster_reads_nothing()
+    public async Task A_user_without_describe_on_the_cluster_reads_nothing()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var authorizer = new RecordingAuthorizer { Forbids = static (check, _) => check.Operation == AclOperation.Describe };
         var access = new AdminAccess(null, null, bench.Time, bench.Log.CreateLogger("admin"));
         Assert.Equal(503, await AskAsync(access));
@@ -102,7 +102,7 @@ public sealed class AdminAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_fills_the_endpoint_is_limited_as_at_a_listener()
+    public async Task The_endpoint_limits_connections_like_a_listener()
     {
         await using var broker = await StartAsync(connectionsPerIpMax: 1);
 
@@ -114,11 +114,11 @@ public sealed class AdminAccessTests : IDisposable
 
         // The reset can reach the client at any step of its connection setup.
         Assert.True(failure is HttpRequestException or SocketException or IOException, failure?.ToString() ?? "The request succeeded.");
-        Assert.True(_log.Says("to the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
+        Assert.True(_log.HasMessage("to the admin endpoint. network.connectionsPerIpMax is 1."), string.Join('\n', _log.Lines));
     }
 
     [Fact]
-    public async Task A_client_certificate_is_a_login()
+    public async Task A_client_certificate_authenticates_the_client()
     {
         await using var broker = await StartAsync(clientAuth: TlsClientAuth.Request);
 
@@ -126,19 +126,19 @@ public sealed class AdminAccessTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GetAsync(broker, "/metrics", certificate: _authority.Issue("prometheus"))).Status);
         using var theirs = new TestAuthority("theirs");
         await Assert.ThrowsAsync<HttpRequestException>(() => GetAsync(broker, "/healthz", certificate: theirs.Issue("prometheus")));
-        Assert.True(_log.Says("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"), string.Join('\n', _log.Lines));
+        Assert.True(_log.HasMessage("to the admin endpoint. The client certificate was rejected: CN=prometheus is not trusted"), string.Join('\n', _log.Lines));
     }
 
     [Fact]
     public void A_renewed_token_counts_and_the_old_one_does_not()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var path = Write("token", Token);
         var token = new ScraperToken(path, bench.Time, bench.Log.CreateLogger("admin"));
         File.WriteAllText(path, "short");
         bench.Time.Advance(ScraperToken.CheckInterval);
         Assert.True(token.Matches(Token));
-        Assert.True(bench.Log.Says("needs a token of at least 16 characters"));
+        Assert.True(bench.Log.HasMessage("needs a token of at least 16 characters"));
 
         File.WriteAllText(path, "another-token-of-some-length\n");
         bench.Time.Advance(ScraperToken.CheckInterval);
@@ -153,7 +153,7 @@ public sealed class AdminAccessTests : IDisposable
     [InlineData("tls: { key: k }", "admin.tls.certificate: is required because admin.tls is set")]
     [InlineData("tls: { certificate: nowhere.crt }", "admin.tls.certificate: nowhere.crt cannot be used")]
     [InlineData("tls: { certificate: nowhere.crt, clientAuth: require }", "admin.tls.ca: is required because admin.tls.clientAuth is set")]
-    public void What_does_not_fit_is_refused(string admin, string expected) =>
+    public void Invalid_settings_are_rejected(string admin, string expected) =>
         Assert.Contains(expected, Assert.Single(Load.All($"admin: {{ {admin} }}", []).Lines()), StringComparison.Ordinal);
 
     [Theory]
@@ -231,8 +231,8 @@ public sealed class AdminAccessTests : IDisposable
         using var client = new HttpClient(handler);
         using var request = new HttpRequestMessage(method ?? HttpMethod.Get, $"https://{broker.AdminEndpoint}{path}");
         request.Headers.Authorization = login;
-        using var answer = await client.SendAsync(request, TestContext.Current.CancellationToken);
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
+        using var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
     }
 
     private static SocketsHttpHandler NewHandler() =>

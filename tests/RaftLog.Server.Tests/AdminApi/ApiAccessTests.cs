@@ -56,7 +56,7 @@ public sealed class ApiAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task Where_a_listener_wants_a_login_every_route_does()
+    public async Task Every_route_requires_authentication_when_a_listener_does()
     {
         await using var broker = await StartAsync(WithLogins);
         using var api = new ApiClient(broker);
@@ -120,7 +120,7 @@ public sealed class ApiAccessTests : IDisposable
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "raftlog", null)]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "rebound.example", "Unauthenticated requests for host")]
     [InlineData("address: 0.0.0.0, insecure: true, anonymous: true", "10.0.0.1", "Password authentication is disabled", "Basic YTpi")]
-    public async Task Beyond_loopback_strangers_get_in_only_when_that_is_said(string admin, string host, string? refusal, string? login = null)
+    public async Task Anonymous_access_beyond_loopback_must_be_enabled_explicitly(string admin, string host, string? rejection, string? login = null)
     {
         var configuration = Load.All($"admin: {{ {admin} }}", []);
         Assert.Empty(configuration.Lines());
@@ -130,11 +130,11 @@ public sealed class ApiAccessTests : IDisposable
 
         var problem = await Record.ExceptionAsync(() => gate.AuthorizeAsync(context, new CallerFactory(broker.Handlers.Authorizer, broker.Handlers.Audit, broker.Handlers.Time)));
 
-        Assert.Equal(refusal, problem?.Message[..(refusal?.Length ?? 0)]);
+        Assert.Equal(rejection, problem?.Message[..(rejection?.Length ?? 0)]);
     }
 
     [Fact]
-    public void Strangers_and_a_login_contradict_each_other() =>
+    public void Anonymous_access_and_authentication_settings_conflict() =>
         Assert.Contains("admin.anonymous: has no effect", Assert.Single(Load.All("admin: { tokenFile: f, anonymous: true }", []).Lines()), StringComparison.Ordinal);
 
     [Fact]
@@ -149,7 +149,7 @@ public sealed class ApiAccessTests : IDisposable
         });
         using var kafka = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await kafka.LogInAsync("admin", Password);
-        await kafka.AskAsync(ApiKey.AlterUserScramCredentials, new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] }, 0);
+        await kafka.RoundTripAsync(ApiKey.AlterUserScramCredentials, new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("anna", 1, Password)] }, 0);
         using var admin = new ApiClient(broker).As("admin", Password);
         using var anna = new ApiClient(broker).As("anna", Password);
         await admin.CreateAsync("hers");
@@ -157,8 +157,8 @@ public sealed class ApiAccessTests : IDisposable
         var commit = new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "hers", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }] };
         await TestCluster.EventuallyAsync(async () =>
         {
-            await kafka.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = ["g"] }, 4);
-            return Answers.ErrorsIn(await kafka.AskAsync(ApiKey.OffsetCommit, commit, 8)).Length == 0;
+            await kafka.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = ["g"] }, 4);
+            return ResponseInspector.ErrorsIn(await kafka.RoundTripAsync(ApiKey.OffsetCommit, commit, 8)).Length == 0;
         });
 
         (await anna.SendAsync("topics")).AssertProblem(403, "User:anna lacks the permission Describe on the cluster");
@@ -180,7 +180,7 @@ public sealed class ApiAccessTests : IDisposable
         (await anna.SendAsync("groups/g/offsets", """{"topic":"hers","to":"end","dryRun":true}""")).AssertProblem(403, "Read on group 'g'");
         (await anna.SendAsync("topics/secret/partitions/0/corrupt-ranges")).AssertProblem(403, "Describe on topic 'secret'");
         (await anna.SendAsync("topics/hers/partitions/0/corrupt-ranges/discard", """{"ranges":[]}""")).AssertProblem(403, "Delete on topic 'hers'");
-        Assert.True(_log.Says("Fetch topic hers (lacks Read): TopicAuthorizationFailed"));
+        Assert.True(_log.HasMessage("Fetch topic hers (lacks Read): TopicAuthorizationFailed"));
 
         await AllowAsync(AclOperation.Write, AclResource.Topic, "hers");
         await AllowAsync(AclOperation.Describe, AclResource.Group, "g");
@@ -189,15 +189,15 @@ public sealed class ApiAccessTests : IDisposable
         Assert.Equal(new GroupPosition("hers", 0, 0, 1, 1, null), Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Positions));
         Assert.Equal(["hers"], Assert.Single((await anna.GetAsync<Page<GroupSummary>>("groups")).Items).Topics);
         Assert.Contains(_log.Lines, static line => line.Contains("User:anna", StringComparison.Ordinal) && line.Contains("Produce topic hers (a record for partition 0): None", StringComparison.Ordinal));
-        Assert.False(_log.Says("private"));
+        Assert.False(_log.HasMessage("private"));
 
         var join = new JoinGroupRequest { GroupId = "g", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
-        var joined = (JoinGroupResponse)await kafka.AskAsync(ApiKey.JoinGroup, join, 3);
+        var joined = (JoinGroupResponse)await kafka.RoundTripAsync(ApiKey.JoinGroup, join, 3);
 
         // Version 0; two topics, each with its name and the partition 0; no user data.
         byte[] both = [0, 0, 0, 0, 0, 2, 0, 4, .. "hers"u8, 0, 0, 0, 1, 0, 0, 0, 0, 0, 6, .. "secret"u8, 0, 0, 0, 1, 0, 0, 0, 0, 255, 255, 255, 255];
         var sync = new SyncGroupRequest { GroupId = "g", GenerationId = joined.GenerationId, MemberId = joined.MemberId, Assignments = [new() { MemberId = joined.MemberId, Assignment = both }] };
-        await kafka.AskAsync(ApiKey.SyncGroup, sync, 3);
+        await kafka.RoundTripAsync(ApiKey.SyncGroup, sync, 3);
         Assert.Equal("hers", Assert.Single(Assert.Single((await anna.GetAsync<GroupDetail>("groups/g")).Members).Assignment).Topic);
 
         await AllowAsync(AclOperation.Delete, AclResource.Topic, "*");
@@ -215,7 +215,7 @@ public sealed class ApiAccessTests : IDisposable
                 ResourcePatternType = (sbyte)AclPattern.Literal,
                 PermissionType = (sbyte)AclPermission.Allow,
             };
-            Assert.Empty(Answers.ErrorsIn(await kafka.AskAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+            Assert.Empty(ResponseInspector.ErrorsIn(await kafka.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
         }
     }
 

@@ -12,7 +12,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 /// <summary>Asks one broker's API over HTTP.</summary>
 internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler = null) : IDisposable
 {
-    internal HttpClient Http { get; } = new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TestCluster.Patience })
+    internal HttpClient Http { get; } = new(handler ?? new SocketsHttpHandler { UseProxy = false, Expect100ContinueTimeout = TestCluster.WaitTimeout })
     {
         BaseAddress = new Uri($"{(broker.IsAdminEncrypted ? "https" : "http")}://127.0.0.1:{broker.AdminEndpoint.Port}/api/v1/"),
     };
@@ -29,9 +29,9 @@ internal sealed class ApiClient(BrokerServer broker, HttpMessageHandler? handler
         using var request = new HttpRequestMessage(json is null ? HttpMethod.Get : HttpMethod.Post, path);
         if (json is not null) request.Content = new StringContent(json, Encoding.UTF8, "application/json");
         alter?.Invoke(request);
-        using var answer = await Http.SendAsync(request, TestContext.Current.CancellationToken);
-        var headers = answer.Headers.Concat(answer.Content.Headers).ToDictionary(static h => h.Key, static h => string.Join(", ", h.Value), StringComparer.OrdinalIgnoreCase);
-        return new Reply(answer.StatusCode, await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), headers);
+        using var response = await Http.SendAsync(request, TestContext.Current.CancellationToken);
+        var headers = response.Headers.Concat(response.Content.Headers).ToDictionary(static h => h.Key, static h => string.Join(", ", h.Value), StringComparer.OrdinalIgnoreCase);
+        return new Reply(response.StatusCode, await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), headers);
     }
 
     /// <summary>The first answer that is not "try again".</summary>

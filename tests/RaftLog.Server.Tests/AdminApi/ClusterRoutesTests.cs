@@ -9,7 +9,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 public sealed class ClusterRoutesTests(SharedCluster cluster)
 {
     [Fact]
-    public async Task Every_broker_answers_for_all_brokers()
+    public async Task Every_broker_responds_for_all_brokers()
     {
         await cluster.CreateAsync("traffic");
         await cluster.ProduceAsync("traffic", 0, Batches.Of("a", "b", "c"));
@@ -147,7 +147,7 @@ public sealed class ClusterRoutesTests(SharedCluster cluster)
     [InlineData("topics", """{"name":"a b"}""", 400, "Topic name is invalid")]
     [InlineData("topics", """{"name":"t","replicationFactor":4}""", 400, "The topic cannot be created")]
     [InlineData("topics", """{"name":"t","configs":{"retention.ms":"soon"}}""", 400, "retention.ms")]
-    public async Task What_is_wrong_is_said(string path, string? body, int status, string said) => (await cluster.Api.SettledAsync(path, body)).AssertProblem(status, said);
+    public async Task Invalid_input_is_reported(string path, string? body, int status, string said) => (await cluster.Api.SettledAsync(path, body)).AssertProblem(status, said);
 
     [Fact]
     public async Task A_body_may_begin_with_a_byte_order_mark_and_not_be_endless()

@@ -23,13 +23,13 @@ public sealed class CorruptionRoutesTests
         var plan = await api.PostAsync<DiscardReceipt>(Discard, """{"ranges":[{"firstOffset":1,"endOffset":3,"state":"lost"}],"dryRun":true}""");
         Assert.Equal((false, 2), (plan.IsApplied, Assert.Single(plan.Ranges).Records));
         Assert.Equal(ErrorCode.CorruptMessage, (await topic.FetchAsync(1)).ErrorCode);
-        Assert.False(topic.Nodes.Log.Says("discard corrupt ranges"));
+        Assert.False(topic.Nodes.Log.HasMessage("discard corrupt ranges"));
 
         Assert.True((await api.SendAsync(Discard, OneToThree)).As<DiscardReceipt>().IsApplied);
 
         Assert.Equal(["first", "last"], (await topic.FetchAsync(0)).Values());
         Assert.Empty((await api.GetAsync<CorruptRangeList>(CorruptTopic.Ranges)).Ranges);
-        Assert.True(topic.Nodes.Log.Says("DeleteRecords partition t-0 (discard corrupt ranges: offsets 1 to 2): None"));
+        Assert.True(topic.Nodes.Log.HasMessage("DeleteRecords partition t-0 (discard corrupt ranges: offsets 1 to 2): None"));
         (await api.SendAsync(Discard, OneToThree)).AssertProblem(409, "no corrupt range that is exactly offsets 1 to 2");
     }
 

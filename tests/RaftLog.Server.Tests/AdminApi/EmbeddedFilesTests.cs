@@ -18,12 +18,12 @@ public sealed class EmbeddedFilesTests
     {
         var files = new EmbeddedFiles(hasConsole: true, static () => Files);
 
-        var answer = await GetAsync(files, path, accept);
+        var response = await GetAsync(files, path, accept);
 
-        Assert.Equal((200, type, caching, "nosniff"), (answer.StatusCode, answer.ContentType, $"{answer.Headers.CacheControl}", $"{answer.Headers.XContentTypeOptions}"));
-        Assert.StartsWith("default-src 'none'; script-src 'self';", answer.Headers.ContentSecurityPolicy, StringComparison.Ordinal);
-        Assert.Equal(answer.ContentLength, answer.Body.Length);
-        Assert.Equal(304, (await GetAsync(files, path, accept, answer.Headers.ETag)).StatusCode);
+        Assert.Equal((200, type, caching, "nosniff"), (response.StatusCode, response.ContentType, $"{response.Headers.CacheControl}", $"{response.Headers.XContentTypeOptions}"));
+        Assert.StartsWith("default-src 'none'; script-src 'self';", response.Headers.ContentSecurityPolicy, StringComparison.Ordinal);
+        Assert.Equal(response.ContentLength, response.Body.Length);
+        Assert.Equal(304, (await GetAsync(files, path, accept, response.Headers.ETag)).StatusCode);
     }
 
     [Theory]

@@ -97,7 +97,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         await FillAsync("classic");
         await cluster.CommitAsync("classic", "classic", 1);
         var join = new JoinGroupRequest { GroupId = "classic", SessionTimeoutMs = 120_000, RebalanceTimeoutMs = 60_000, ProtocolType = "consumer", Protocols = [new() { Name = "range" }] };
-        var joined = await cluster.Kafka.AskAsync<JoinGroupResponse>(join, 3);
+        var joined = await cluster.Kafka.RoundTripAsync<JoinGroupResponse>(join, 3);
 
         // Version 0; one topic, its name; one partition, 1; no user data.
         byte[] assignment = [0, 0, 0, 0, 0, 1, 0, 7, .. "classic"u8, 0, 0, 0, 1, 0, 0, 0, 1, 255, 255, 255, 255];
@@ -133,7 +133,7 @@ public sealed class GroupRoutesTests(SharedCluster cluster)
         var done = await cluster.All[1].PostAsync<MoveEffect>($"groups/{name}/offsets", move + "}");
         Assert.Equal((true, expected), (done.IsApplied, Assert.Single(done.Partitions)));
         Assert.Equal([after, 5], await OffsetsAsync());
-        Assert.True(cluster.Kafka.Nodes.Log.Says($"OffsetCommit group {name} (offsets of {name}: 0 from 4 to {after}): None"));
+        Assert.True(cluster.Kafka.Nodes.Log.HasMessage($"OffsetCommit group {name} (offsets of {name}: 0 from 4 to {after}): None"));
 
         async Task<IEnumerable<long?>> OffsetsAsync() => (await cluster.Api.GetAsync<GroupDetail>($"groups/{name}")).Positions.Select(static each => each.CommittedOffset?.Value);
     }

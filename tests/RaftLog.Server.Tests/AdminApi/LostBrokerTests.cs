@@ -18,7 +18,7 @@ namespace RaftLog.Server.Tests.AdminApi;
 public sealed class LostBrokerTests
 {
     [Fact]
-    public async Task Answers_go_without_a_lost_broker_and_say_so()
+    public async Task Responses_omit_a_lost_broker_and_report_the_omission()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         using var api = new ApiClient(cluster[1]);
@@ -29,7 +29,7 @@ public sealed class LostBrokerTests
         await TestCluster.EventuallyAsync(async () =>
         {
             // Its first election may have gone to another broker, and nothing brings that back by itself.
-            await kafka.AskAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ => true);
+            await kafka.RoundTripAsync<ElectLeadersResponse>(AdminRequests.Elect(0, "safe", 0, 1, 2), 2, static _ => true);
             return (await api.GetAsync<TopicDetail>("topics/safe")).Partitions.Any(static partition => partition.Leader == 3);
         });
 

@@ -129,7 +129,7 @@ public sealed class RecordRoutesTests(SharedCluster cluster)
     [InlineData("", """{"value":{"text":"a","base64":"YQ=="}}""", 400, "The value must have either text or base64")]
     [InlineData("", """{"value":{"base64":"!"}}""", 400, "invalid at $.value.base64")]
     [InlineData("", """{"headers":[null]}""", 400, "A header is null.")]
-    public async Task What_is_wrong_is_said(string query, string? body, int status, string said)
+    public async Task Invalid_input_is_reported(string query, string? body, int status, string said)
     {
         await cluster.CreateAsync("wronged");
 

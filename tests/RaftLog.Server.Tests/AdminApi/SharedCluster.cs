@@ -51,7 +51,7 @@ public sealed class SharedCluster : IAsyncLifetime
     /// <summary>Has a group exist with these offsets, from partition 0 on.</summary>
     internal async Task CommitAsync(string group, string topic, params long[] offsets)
     {
-        await Kafka.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, 4);
+        await Kafka.RoundTripAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, 4);
         var rows = offsets.Select(static (offset, partition) => new OffsetCommitRequest.Partition { PartitionIndex = partition, CommittedOffset = offset });
         var commit = new OffsetCommitRequest { GroupId = group, Topics = [new() { Name = topic, Partitions = [.. rows] }] };
         Assert.Equal(ErrorCode.None, await Kafka.ErrorAsync<OffsetCommitResponse>(commit, 8));

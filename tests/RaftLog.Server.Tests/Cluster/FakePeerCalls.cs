@@ -4,13 +4,13 @@ using RaftLog.PeerProtocol;
 namespace RaftLog.Server.Tests.Cluster;
 
 /// <summary>Answers what other brokers are asked, or lets who asks wait.</summary>
-internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> answer) : IPeerCalls
+internal sealed class FakePeerCalls(Func<NodeId, byte, ReadOnlyMemory<byte>, Task<ReadOnlyMemory<byte>>> response) : IPeerCalls
 {
     internal int Count { get; private set; }
 
     public Task<ReadOnlyMemory<byte>> CallAsync(NodeId to, byte kind, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         Count++;
-        return answer(to, kind, request).WaitAsync(cancellationToken);
+        return response(to, kind, request).WaitAsync(cancellationToken);
     }
 }

@@ -44,7 +44,7 @@ public class AccessConfigurationTests
     }
 
     [Fact]
-    public void Who_everybody_is_may_be_a_super_user_by_its_name()
+    public void The_anonymous_principal_can_be_named_as_a_super_user()
     {
         var options = Load.All("security:\n  authorizer: acl\n  superUsers: ['User:ANONYMOUS']", []);
 
@@ -62,7 +62,7 @@ public class AccessConfigurationTests
     }
 
     [Fact]
-    public void Whoever_poses_as_a_broker_would_need_no_permission_so_the_peer_port_is_protected()
+    public void The_peer_port_is_protected_because_peers_bypass_authorization()
     {
         var cluster = "cluster:\n  listener: { address: 10.0.0.1 }\n  seeds: 1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093\n";
 

@@ -16,7 +16,7 @@ public sealed class ConfigurationEncodingTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Encodings))]
-    public void A_byte_order_mark_is_believed_and_no_part_of_the_text(string name)
+    public void A_byte_order_mark_selects_the_encoding_and_is_stripped(string name)
     {
         var encoding = Encoding.GetEncoding(name);
         foreach (var text in (string[])[Yaml, Yaml.ReplaceLineEndings("\r\n")])
@@ -35,7 +35,7 @@ public sealed class ConfigurationEncodingTests : IDisposable
     [InlineData("clüster:\n  name: a\n", 1, 3)]
     [InlineData("cluster: { name: \"a\", zürich: 1 }\n", 1, 24)]
     [InlineData("cluster:\n  name: |\n    a\n    ü\n", 4, 5)]
-    public void Keys_and_values_that_are_not_UTF_8_are_told_with_their_place_and_what_to_do(string yaml, int line, int column)
+    public void Keys_and_values_that_are_not_UTF_8_are_reported_with_their_location_and_what_to_do(string yaml, int line, int column)
     {
         var configuration = Read(Latin(yaml));
 
@@ -52,7 +52,7 @@ public sealed class ConfigurationEncodingTests : IDisposable
     }
 
     [Fact]
-    public void UTF_16_without_a_mark_or_cut_off_is_told()
+    public void UTF_16_without_a_mark_or_cut_off_is_reported()
     {
         var unmarked = Read(Encoding.Unicode.GetBytes(Yaml));
         Assert.Equal([$"{_file}:1:1: every second byte is zero, as in UTF-16 without a byte order mark; save the file as UTF-8"], unmarked.Lines());

@@ -89,7 +89,7 @@ public class ConfigurationErrorTests
     }
 
     [Fact]
-    public void All_errors_of_all_sources_are_told_at_once_in_reading_order()
+    public void All_errors_of_all_sources_are_reported_at_once_in_reading_order()
     {
         var configuration = Load.All(
             "metrics:\n  perPartition: maybe\nnode:\n  rak: a\n  id: 5\n",
@@ -136,7 +136,7 @@ public class ConfigurationErrorTests
     [InlineData("RAFTLOG_AUTO_CREATE_TOPICS", "RAFTLOG__AUTOCREATETOPICS")]
     [InlineData("RAFTLOG_TOPICDEFAULTS_RETENTION_MS", "RAFTLOG__TOPICDEFAULTS__RETENTION_MS")]
     [InlineData("RAFTLOG_GROUPS_GROUP_MAX_SIZE", "RAFTLOG__GROUPS__GROUP_MAX_SIZE")]
-    public void Variable_with_other_separators_is_told_the_name_that_was_probably_meant(string written, string meant)
+    public void Variable_with_other_separators_gets_a_name_suggestion(string written, string meant)
     {
         var configuration = Load.All("node: { id: 4 }", new() { [written] = "1" }, rules: new KafkaConfigRules());
 
@@ -249,7 +249,7 @@ public class ConfigurationErrorTests
 
         Assert.Equal(
             [
-                "broker.yaml:2:3: topicDefaults.group.max.size: is no topic config; it belongs under 'groups'",
+                "broker.yaml:2:3: topicDefaults.group.max.size: is not a topic config; it belongs under 'groups'",
                 "broker.yaml:6:3: groups.group.max.sise: unknown group coordinator config; did you mean 'group.max.size'?",
                 "broker.yaml:7:3: groups.retention.ms: is not a group coordinator config; it belongs under 'topicDefaults'",
                 "broker.yaml:8:3: groups.session: expected a value, found a list; write the name with its dots, as Kafka does",

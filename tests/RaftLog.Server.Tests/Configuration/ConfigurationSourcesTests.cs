@@ -114,7 +114,7 @@ public class ConfigurationSourcesTests
     }
 
     [Fact]
-    public void A_broker_that_is_no_seed_listens_where_it_is_told()
+    public void A_non_seed_broker_listens_on_the_configured_address()
     {
         var options = Load.All("cluster: { seeds: 1@127.0.0.1:9191 }", [], ["node.id=4", "cluster.listener.port=0"]).Options;
 
@@ -130,7 +130,7 @@ public class ConfigurationSourcesTests
     [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', listener: { address: 0.0.0.0 } }", "does not authenticate brokers")]
     [InlineData("cluster: { seeds: '1@localhost:1,2@localhost:2' }", "2 seeds tolerate no more failures than 1")]
     [InlineData("cluster: { seeds: '1@a:1,2@b:2,3@c:3', secretFile: s, listener: { address: 0.0.0.0 } }", "advertises a loopback address")]
-    public void What_users_trip_on_is_said(string yaml, string warning)
+    public void Common_user_mistakes_are_reported(string yaml, string warning)
     {
         var configuration = Load.Yaml(yaml);
 
@@ -208,7 +208,7 @@ public class ConfigurationSourcesTests
     [InlineData(null, "127.0.0.1", 5000)]
     [InlineData("broker-1.example.com:19092", "broker-1.example.com", 19092)]
     [InlineData("[::1]:7", "::1", 7)]
-    public void Clients_are_told_the_advertised_address_or_the_bound_one(string? advertised, string host, int port)
+    public void Clients_receive_the_advertised_address_or_the_bound_one(string? advertised, string host, int port)
     {
         var listener = new ListenerOptions { Port = 0, Advertised = advertised };
 

@@ -64,7 +64,7 @@ public class DeploymentSamplesTests
     }
 
     [Fact]
-    public void Kubernetes_mounts_what_the_configuration_names_and_asks_where_the_broker_answers()
+    public void Kubernetes_mounts_what_the_configuration_names_and_asks_where_the_broker_responds()
     {
         var objects = Kubernetes();
         var options = Valid("kubernetes.yaml", Text(objects["ConfigMap"].Single(), "data", BrokerConfiguration.DefaultFileName), id: 0);

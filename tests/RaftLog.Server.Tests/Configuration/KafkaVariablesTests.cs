@@ -138,7 +138,7 @@ public class KafkaVariablesTests
     }
 
     [Fact]
-    public void What_protects_a_broker_is_carried_over_and_no_password_is_told()
+    public void Security_settings_are_carried_over_and_no_password_is_printed()
     {
         var read = Valid("""
             KAFKA_LISTENERS=MY_APPS://localhost:9092 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=my_apps:sasl_plaintext
@@ -161,7 +161,7 @@ public class KafkaVariablesTests
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("ledger");
 
-        var response = await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "ledger" }], TimeoutMs = 20_000 }, 6);
+        var response = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "ledger" }], TimeoutMs = 20_000 }, 6);
 
         Assert.Equal(ErrorCode.TopicDeletionDisabled, Assert.Single(response.Responses).ErrorCode);
     }
@@ -177,7 +177,7 @@ public class KafkaVariablesTests
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
         await client.CreateTopicAsync("open");
 
-        var response = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9);
+        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9);
 
         Assert.Equal("open", Assert.Single(response.Topics).Name);
         Assert.Contains(BrokerOptionsChecks.WarningsOf(options), static warning => warning.StartsWith("security.allowEveryoneIfNoAcl is true", StringComparison.Ordinal));

@@ -11,7 +11,7 @@ public sealed class ProtectionTests
     private const string NotEncrypted = "the connections between brokers are not encrypted";
 
     [Fact]
-    public void Who_has_to_log_in_cannot_pose_as_a_broker_instead()
+    public void A_client_cannot_avoid_authentication_by_impersonating_a_broker()
     {
         var line = Assert.Single(Load.Yaml(Open + Logins).Lines());
 
@@ -21,7 +21,7 @@ public sealed class ProtectionTests
 
     /// <summary>Until TLS is required, any client that reaches the port can connect without a certificate.</summary>
     [Fact]
-    public void Logins_come_after_tls_between_brokers_is_required()
+    public void Authentication_is_enabled_after_tls_between_brokers_is_required()
     {
         var line = Assert.Single(Load.Yaml(Seeds + "  listener: { address: 0.0.0.0, tls: { certificate: a, key: b, ca: c, required: false } }\n" + Logins).Lines());
 
@@ -82,7 +82,7 @@ public sealed class ProtectionTests
     [InlineData("cluster.secret=hunter2", "--set cluster.secret: unknown key")]
     [InlineData("CLUSTER.SECRET=hunter2", "--set CLUSTER.SECRET: ")]
     [InlineData("security.administrator.password:hunter2", "--set security.administrator.password: expected key=value")]
-    public void What_may_be_a_password_is_in_no_message(string setting, string start)
+    public void Possible_passwords_appear_in_no_message(string setting, string start)
     {
         var line = Assert.Single(Load.Set(setting).Lines());
 

@@ -7,7 +7,7 @@ public sealed class InFlightBatchesTests
     private readonly InFlightBatches _inFlight = new();
 
     [Fact]
-    public void Batches_leave_in_the_order_they_were_appended_whatever_order_they_are_answered_in()
+    public void Batches_leave_in_append_order_regardless_of_response_order()
     {
         var (first, second, third) = (Added(), Added(), Added());
 

@@ -9,7 +9,7 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime;
 /// <summary>A group coordinator defers the transfer to the preferred leader during a rebalance.</summary>
 public sealed class RebalanceDeferralTests : IDisposable
 {
-    private readonly ShardBench _bench = new();
+    private readonly ShardHarness _bench = new();
 
     [Theory]
     [InlineData(false)]

@@ -11,7 +11,7 @@ public sealed class ShardBatchTests
     [InlineData(6, 4)]
     public void The_records_of_one_request_are_one_batch_up_to_a_megabyte(int records, long inFirstBatch)
     {
-        using var bench = new ShardBench();
+        using var bench = new ShardHarness();
         bench.FlushAll();
 
         bench.Shard.Post(new AppendingCall(bench.Shard, records));

@@ -5,7 +5,7 @@ namespace RaftLog.Server.Tests.CoordinatorRuntime;
 /// <summary>Before directing clients to a coordinator, the broker waits until the coordinator is serving or is no longer meant to serve.</summary>
 public sealed class ShardServiceTests : IDisposable
 {
-    private readonly ShardBench _bench = new();
+    private readonly ShardHarness _bench = new();
 
     [Fact]
     public void A_coordinator_that_is_elected_is_waited_for_until_its_first_entry_is_committed()

@@ -30,12 +30,12 @@ public sealed class ClusterFormationTests
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var starts = new[] { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("forming a cluster needs all seeds; unreachable: 3 [3 (127.0.0.1:19003: connection refused)]"));
         Assert.All(starts, s => Assert.False(s.IsCompleted));
 
         await giveUp.CancelAsync();
         foreach (var start in starts) await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
-        Assert.False(cluster.Log.Says("Persisted the bootstrap state"));
+        Assert.False(cluster.Log.HasMessage("Persisted the bootstrap state"));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class ClusterFormationTests
     {
         await using var cluster = new TestCluster(seeds: 3);
         var first = cluster.StartAllAsync(1, 2);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
 
         await cluster.StartAsync(3);
         await first;
@@ -73,7 +73,7 @@ public sealed class ClusterFormationTests
         foreach (var node in (int[])[1, 2, 3]) await cluster.KillAsync(node);
 
         var first = cluster.StartAsync(1);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
         Assert.False(first.IsCompleted);
         await cluster.StartAsync(2);
 
@@ -81,7 +81,7 @@ public sealed class ClusterFormationTests
     }
 
     [Fact]
-    public async Task A_wiped_seed_comes_back_as_a_stranger_and_votes_once_it_is_taken_in_again()
+    public async Task A_wiped_seed_returns_as_a_non_member_and_votes_once_it_is_added_again()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Count == 3);
@@ -97,9 +97,9 @@ public sealed class ClusterFormationTests
         Assert.NotEqual(before, after);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b =>
             b.Member.Metadata.Status.Configuration is { IsJoint: false } c && c.IsVoter(new(new(3), after)) && !c.IsMember(new(new(3), before))));
-        Assert.True(cluster.Log.Says("metadata quorum: removing 3"));
-        Assert.True(cluster.Log.Says("metadata quorum: 3 joining as learner"));
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("metadata quorum: 3 promoted to voter")); // said once it is done, which others see first
+        Assert.True(cluster.Log.HasMessage("metadata quorum: removing 3"));
+        Assert.True(cluster.Log.HasMessage("metadata quorum: 3 joining as learner"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("metadata quorum: 3 promoted to voter")); // said once it is done, which others see first
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class ClusterFormationTests
 
         // While the third seed is down, they wait for it. Once it is up, they are non-members of its cluster, which has no majority.
         var starts = new List<Task> { cluster.StartAsync(1, giveUp), cluster.StartAsync(2, giveUp) };
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("unreachable: 3"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("unreachable: 3"));
         starts.Add(cluster.StartAsync(3, giveUp));
         await TestCluster.EventuallyAsync(() => cluster.Log.Lines.Count(l => l.Contains("No controller is reachable", StringComparison.Ordinal)) >= 3);
 
@@ -138,7 +138,7 @@ public sealed class ClusterFormationTests
 
         // It is complete in its own cluster, whose members it does not find here.
         var start = cluster.StartAsync(3, giveUp);
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("No controller is reachable"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("No controller is reachable"));
 
         Assert.False(start.IsCompleted);
         Assert.DoesNotContain(cluster.Brokers, b => b.Member.Metadata.ClusterId == other[1].Member.Metadata.ClusterId);
@@ -153,20 +153,20 @@ public sealed class ClusterFormationTests
         await cluster.KillAsync(3);
         cluster.Wipe(3);
 
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(3, o => o.Cluster.Id = "AAAAAAAAAAAAAAAAAAAAAA"));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(3, o => o.Cluster.Id = "AAAAAAAAAAAAAAAAAAAAAA"));
 
-        Assert.Contains("cluster.id is AAAAAAAAAAAAAAAAAAAAAA", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("cluster.id is AAAAAAAAAAAAAAAAAAAAAA", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_member_that_is_started_without_its_seeds_is_told_so()
+    public async Task A_member_started_without_its_seeds_reports_it()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.KillAsync(2);
 
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear()));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2, static options => options.Cluster.Seeds.Clear()));
 
-        Assert.Contains("belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("belongs to a cluster whose metadata voters are brokers 1, 2, 3, but cluster.seeds lists no other broker", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class ClusterMembershipTests
             static _ => throw new FormatException("a slip"), TestContext.Current.CancellationToken));
 
         Assert.Equal(ErrorCode.UnknownServerError, failure.Error);
-        Assert.True(cluster.Log.Says("a slip"));
+        Assert.True(cluster.Log.HasMessage("a slip"));
         Assert.Equal(ErrorCode.None, (await metadata.AutoCreateAsync(["orders"], TestContext.Current.CancellationToken))["orders"].Error);
         Assert.True(metadata.IsController);
     }
@@ -57,7 +57,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task Who_asked_for_a_topic_sees_it_when_the_answer_is_there_wherever_it_asked()
+    public async Task A_created_topic_is_visible_on_the_responding_broker_once_the_response_arrives()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         foreach (var broker in cluster.Brokers)
@@ -96,7 +96,7 @@ public sealed class ClusterMembershipTests
     }
 
     [Fact]
-    public async Task A_silent_broker_is_fenced_and_in_use_again_when_it_is_heard()
+    public async Task A_silent_broker_is_fenced_and_is_unfenced_when_heartbeats_resume()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         var controller = await cluster.ControllerAsync();
@@ -119,7 +119,7 @@ public sealed class ClusterMembershipTests
 
         await cluster.StopAsync(controller);
 
-        Assert.True(cluster.Log.Says($"Broker {controller} is fenced: it is stopping"));
+        Assert.True(cluster.Log.HasMessage($"Broker {controller} is fenced: it is stopping"));
         var successor = await cluster.ControllerAsync();
         Assert.NotEqual(controller, successor);
         await TestCluster.EventuallyAsync(() => cluster.Image(successor).Brokers[controller].IsFenced);
@@ -172,8 +172,8 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static b => b.Member.Metadata.Image.FormatLevel == 2));
         cluster.FormatLevelMax = 1;
         await cluster.StopAsync(2);
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2));
-        Assert.Contains("this cluster is at 2", refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartAsync(2));
+        Assert.Contains("this cluster is at 2", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -183,14 +183,14 @@ public sealed class ClusterMembershipTests
         await TestCluster.EventuallyAsync(() => cluster.Image(1).Brokers.Values.Count(b => !b.IsFenced) == 3);
 
         // Another process with an empty disk and the number of a live broker: it reaches the others under a name of its own.
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => cluster.StartImpostorAsync(3));
 
-        Assert.Contains("Broker 3 is already running elsewhere", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("Broker 3 is already running elsewhere", rejection.Message, StringComparison.Ordinal);
         Assert.False(cluster.Image(1).Brokers[3].IsFenced);
     }
 
     [Fact]
-    public async Task A_call_reaches_the_controller_from_anywhere_and_nobody_else_answers_it()
+    public async Task A_call_from_any_broker_is_handled_only_by_the_controller()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
@@ -203,14 +203,14 @@ public sealed class ClusterMembershipTests
 
         foreach (var broker in cluster.Brokers)
         {
-            var answer = await broker.Member.Metadata.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
-            Assert.Equal([(byte)controller, (byte)broker.Member.Metadata.SelfId.Value, 42], answer.Bytes.ToArray());
-            Assert.False(answer.IsRetried);
+            var response = await broker.Member.Metadata.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+            Assert.Equal([(byte)controller, (byte)broker.Member.Metadata.SelfId.Value, 42], response.Bytes.ToArray());
+            Assert.False(response.IsRetried);
         }
     }
 
     [Fact]
-    public async Task Who_asks_the_controller_learns_that_the_question_was_repeated()
+    public async Task A_controller_call_reports_that_it_was_retried()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         var controller = await cluster.ControllerAsync();
@@ -219,9 +219,9 @@ public sealed class ClusterMembershipTests
             Interlocked.Increment(ref times) == 1 ? throw new IOException("The answer is lost.") : ValueTask.FromResult(request));
         var other = cluster[controller == 1 ? 2 : 1].Member.Metadata;
 
-        var answer = await other.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
+        var response = await other.CallControllerAsync((PeerCallKind)200, new byte[] { 42 }, TestContext.Current.CancellationToken);
 
-        Assert.Equal((true, 2), (answer.IsRetried, times));
+        Assert.Equal((true, 2), (response.IsRetried, times));
     }
 
     [Fact]
@@ -273,7 +273,7 @@ public sealed class ClusterMembershipTests
         var partitions = cluster[leaving].Node.Host.Partitions.ToList();
         Assert.Contains(partitions, p => p.Status.IsLeader);
 
-        await cluster[leaving].Member.LeaveAsync(TestCluster.Patience);
+        await cluster[leaving].Member.LeaveAsync(TestCluster.WaitTimeout);
 
         Assert.DoesNotContain(partitions, p => p.Status.IsLeader);
         Assert.False(cluster[leaving].Member.Metadata.IsController);

@@ -35,7 +35,7 @@ public sealed class CompactionTests
             options.TopicDefaults["log.cleaner.io.max.bytes.per.second"] = "1.5E6";
         });
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("Compacted latest-0 up to offset 2 on this broker: removed 1 records"));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("Compacted latest-0 up to offset 2 on this broker: removed 1 records"));
         Assert.Equal(new CompactionSettings { MaxLagMs = 1, DeleteRetentionMs = 7 }, Replica()!.Settings.Compaction);
         Assert.Equal(new CleanerOptions { Interval = TimeSpan.Zero, KeyMapBytes = 1 << 20, BytesPerSecond = 1.5e6 }, cluster[1].Node.Host.Cleaner.Options);
 

@@ -33,7 +33,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void A_fence_goes_when_the_broker_is_heard_and_has_applied_what_there_was()
+    public void A_broker_is_unfenced_when_it_heartbeats_and_has_caught_up()
     {
         var sessions = Sessions();
         var fenced = Broker(1) with { IsFenced = true };
@@ -52,7 +52,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void Who_stops_is_fenced_at_once_and_may_come_back_at_once()
+    public void A_stopping_broker_is_fenced_at_once_and_may_rejoin_at_once()
     {
         var sessions = Sessions();
         sessions.Registered(new(1), Uuid(1), new LogIndex(10));
@@ -135,7 +135,7 @@ public sealed class ControlTests
     }
 
     [Fact]
-    public void Who_is_unregistered_leaves_and_a_voter_that_is_on_its_way_does_not()
+    public void An_unregistered_broker_leaves_and_a_joining_voter_does_not()
     {
         Assert.Equal([new NodeId(4)], Next(RaftConfiguration.Create([Member(1)], learners: [Member(4)]), Image([1], voters: [1]))!.Remove);
         Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)]), Image([1], voters: [1, 2])));
@@ -176,7 +176,7 @@ public sealed class ControlTests
         Assert.Null(Next(RaftConfiguration.Create([Member(1), Member(2)], outgoing: [Member(1)]), Image([1, 2, 3], voters: [1, 2, 3])));
 
     [Fact]
-    public void What_brokers_ask_comes_back_as_it_was_and_every_truncation_is_refused()
+    public void Broker_requests_round_trip_and_every_truncation_is_rejected()
     {
         ImmutableArray<PartitionReportRow> rows =
         [

@@ -28,7 +28,7 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
         await topic.StartAsync(topic.Brokers);
         var row = new CreateTopicsRequest.CreatableTopic { Name = "t", NumPartitions = 1, ReplicationFactor = (short)brokerCount };
         row.Configs.Add(new() { Name = "cleanup.policy", Value = cleanupPolicy });
-        await topic.Kafka.AskAsync<CreateTopicsResponse>(AdminRequests.Create(row), 7);
+        await topic.Kafka.RoundTripAsync<CreateTopicsResponse>(AdminRequests.Create(row), 7);
         return topic;
     }
 
@@ -59,7 +59,7 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
         }
     }
 
-    internal Task StartAsync(params int[] ids) => Task.WhenAll(ids.Select(id => Nodes.StartAsync(id, Configure))).WaitAsync(TestCluster.Patience);
+    internal Task StartAsync(params int[] ids) => Task.WhenAll(ids.Select(id => Nodes.StartAsync(id, Configure))).WaitAsync(TestCluster.WaitTimeout);
 
     /// <summary>Fetches these offsets until the leader lists as many ranges, all in this state.</summary>
     internal async Task<CorruptRangeList> FindAsync(CorruptRangeState state, params long[] offsets)
@@ -78,7 +78,7 @@ internal sealed class CorruptTopic(TransactionCluster kafka, int[] brokers) : IA
     }
 
     /// <summary>The leader's response.</summary>
-    internal async Task<FetchResponse.PartitionData> FetchAsync(long offset) => (await kafka.AskAsync<FetchResponse>(
+    internal async Task<FetchResponse.PartitionData> FetchAsync(long offset) => (await kafka.RoundTripAsync<FetchResponse>(
         Batches.Fetch("t", 0, offset), 11, static response => response.Only().ErrorCode is not (ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition))).Only();
 
     public ValueTask DisposeAsync() => kafka.DisposeAsync();

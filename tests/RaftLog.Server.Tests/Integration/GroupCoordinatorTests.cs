@@ -21,18 +21,18 @@ public sealed class GroupCoordinatorTests
         var before = await CoordinatorAsync(cluster);
 
         cluster.Network.Isolate(before, [.. Others(before)]);
-        var refused = CommitAsync(cluster[before], 2);
+        var rejected = CommitAsync(cluster[before], 2);
         Assert.Equal((ErrorCode.None, 1), await FetchAtCoordinatorAsync(cluster, except: before));
         await CommitAtCoordinatorAsync(cluster, 3, except: before);
         cluster.Network.Heal();
 
-        Assert.NotEqual(ErrorCode.None, await refused.WaitAsync(TestCluster.Patience, TestContext.Current.CancellationToken));
+        Assert.NotEqual(ErrorCode.None, await rejected.WaitAsync(TestCluster.WaitTimeout, TestContext.Current.CancellationToken));
         await TestCluster.EventuallyAsync(async () => (await FetchAsync(cluster[before])).Error == ErrorCode.NotCoordinator);
         Assert.Equal((ErrorCode.None, 3), await FetchAtCoordinatorAsync(cluster));
     }
 
     [Fact]
-    public async Task A_coordinator_that_reaches_nobody_tells_no_offsets_though_it_still_believes_to_lead()
+    public async Task An_isolated_coordinator_returns_no_offsets_though_it_has_not_stepped_down()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster.CreateAsync("orders", 1);
@@ -64,7 +64,7 @@ public sealed class GroupCoordinatorTests
     }
 
     [Fact]
-    public async Task Lag_is_shown_for_every_partition_by_the_coordinator_whoever_leads_it()
+    public async Task Lag_is_shown_by_the_coordinator_for_every_partition_regardless_of_its_leader()
     {
         await using var cluster = await TestCluster.FormedAsync(3, isSteady: true);
         for (var i = 0; i < 6; i++) await cluster.CreateAsync(Name(i), (i % 3) + 1);
@@ -98,8 +98,8 @@ public sealed class GroupCoordinatorTests
         {
             foreach (var broker in cluster.Brokers.Where(b => b.Member.Metadata.SelfId.Value != except))
             {
-                var answer = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
-                var node = answer.Coordinators[0] is { ErrorCode: ErrorCode.None } row ? row.NodeId : 0;
+                var response = await AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(broker, new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+                var node = response.Coordinators[0] is { ErrorCode: ErrorCode.None } row ? row.NodeId : 0;
                 if (node == 0 || node == except) continue;
                 if (!cluster.Brokers.Any(b => b.Member.Metadata.SelfId.Value == node)) continue;
                 if ((await FetchAsync(cluster[node])).Error != ErrorCode.None) continue;
@@ -116,7 +116,7 @@ public sealed class GroupCoordinatorTests
         Assert.Equal(ErrorCode.None, await AskCoordinatorAsync(cluster, broker => CommitAsync(broker, position), static error => error, except));
 
     private static Task<(ErrorCode Error, long Position)> FetchAtCoordinatorAsync(TestCluster cluster, int except = 0) =>
-        AskCoordinatorAsync(cluster, FetchAsync, static answer => answer.Error, except);
+        AskCoordinatorAsync(cluster, FetchAsync, static response => response.Error, except);
 
     /// <summary>As clients do: on a busy machine, another broker may coordinate by the time that this one is asked.</summary>
     private static async Task<TAnswer> AskCoordinatorAsync<TAnswer>(
@@ -124,8 +124,8 @@ public sealed class GroupCoordinatorTests
     {
         while (true)
         {
-            var answer = await askAsync(cluster[await CoordinatorAsync(cluster, except)]);
-            if (errorOf(answer) is not (ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable)) return answer;
+            var response = await askAsync(cluster[await CoordinatorAsync(cluster, except)]);
+            if (errorOf(response) is not (ErrorCode.NotCoordinator or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable)) return response;
         }
     }
 
@@ -134,18 +134,18 @@ public sealed class GroupCoordinatorTests
         where TResponse : class, IKafkaMessage<TResponse>
     {
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        return await client.AskAsync<TRequest, TResponse>(request, version);
+        return await client.RoundTripAsync<TRequest, TResponse>(request, version);
     }
 
     private static async Task<ErrorCode> CommitAsync(BrokerServer broker, long position, string topic = "orders")
     {
-        var answer = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(broker, new OffsetCommitRequest
+        var response = await AskAsync<OffsetCommitRequest, OffsetCommitResponse>(broker, new OffsetCommitRequest
         {
             GroupId = Group,
             GenerationIdOrMemberEpoch = -1,
             Topics = [new() { Name = topic, Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
         }, CommitVersion);
-        return answer.Topics[0].Partitions[0].ErrorCode;
+        return response.Topics[0].Partitions[0].ErrorCode;
     }
 
     private static async Task<(ErrorCode Error, long Position)> FetchAsync(BrokerServer broker)
@@ -156,18 +156,18 @@ public sealed class GroupCoordinatorTests
 
     private static async Task<(ErrorCode Error, long Position)> FetchAsync(RawClient client)
     {
-        var answer = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var response = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
             new OffsetFetchRequest { Groups = [new() { GroupId = Group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }] }, FetchVersion);
-        return answer.Groups[0] is { ErrorCode: ErrorCode.None } row ? (ErrorCode.None, row.Topics[0].Partitions[0].CommittedOffset) : (answer.Groups[0].ErrorCode, -1);
+        return response.Groups[0] is { ErrorCode: ErrorCode.None } row ? (ErrorCode.None, row.Topics[0].Partitions[0].CommittedOffset) : (response.Groups[0].ErrorCode, -1);
     }
 
     private static async Task ProduceAsync(TestCluster cluster, string topic, int records)
     {
         var leader = cluster[cluster.Image(1).TopicsByName[topic].Partitions[0].Leader.Value];
         using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
             Batches.Produce(topic, 0, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
-        Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
+        Assert.Equal(ErrorCode.None, response.Only().ErrorCode);
     }
 
     private static async Task<Dictionary<string, string>> LagsAsync(BrokerServer broker)

@@ -39,9 +39,9 @@ public sealed class GrowthTests
         await cluster.KillAsync(3);
         var newcomer = await cluster.StartAsync(4);
         using var client = await RawClient.ConnectAsync(newcomer.KafkaEndpoints[0]);
-        var added = await client.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+        var added = await client.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
             new AddRaftVoterRequest { VoterId = 4, VoterDirectoryId = newcomer.Node.Identity.NodeUuid, TimeoutMs = 30_000 }, 0);
-        var removed = await client.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+        var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
             new RemoveRaftVoterRequest { VoterId = 1, VoterDirectoryId = cluster[1].Node.Identity.NodeUuid }, 0);
         Assert.Equal((ErrorCode.None, ErrorCode.None), (added.ErrorCode, removed.ErrorCode));
 
@@ -60,7 +60,7 @@ public sealed class GrowthTests
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(static broker => broker.Member.Metadata.Image.Brokers[3].IsFenced));
         using var client = await RawClient.ConnectAsync(cluster[await cluster.ControllerAsync()].KafkaEndpoints[0]);
 
-        var removed = await client.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+        var removed = await client.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
             new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = cluster[2].Node.Identity.NodeUuid }, 0);
 
         Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);

@@ -56,7 +56,7 @@ public sealed class HealthTests
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }] };
-        await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
         await TestCluster.EventuallyAsync(() => disk.ListDirectories("").Any(d => d.EndsWith(".witness", StringComparison.Ordinal) && disk.ListFiles(d).Count > 0));
 
         await cluster.StopAsync(3);
@@ -105,7 +105,7 @@ public sealed class HealthTests
         Assert.Single(broker.Member.Unopened);
 
         using var other = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        await other.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+        await other.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
             new DeleteTopicsRequest { TimeoutMs = 10_000, Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "orders" }] }, 6);
 
         await TestCluster.EventuallyAsync(() => !broker.Member.Unopened.Any());
@@ -131,7 +131,7 @@ public sealed class HealthTests
 
         var errors = new List<ErrorCode>();
         for (var offset = 0; offset < 3; offset++)
-            errors.Add((await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("orders", 0, offset), 11)).Only().ErrorCode);
+            errors.Add((await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("orders", 0, offset), 11)).Only().ErrorCode);
         await client.ProduceAsync("orders", Batches.Of("d"));
 
         Assert.Equal([ErrorCode.CorruptMessage, ErrorCode.None, ErrorCode.None], errors);
@@ -167,7 +167,7 @@ public sealed class HealthTests
         await using var cluster = new TestCluster(3) { ClockAhead = static id => TimeSpan.FromMinutes(id == 3 ? 5 : 0) };
         await cluster.StartAllAsync(1, 2, 3);
 
-        await TestCluster.EventuallyAsync(() => cluster.Log.Says("the clocks of brokers 3 and "));
+        await TestCluster.EventuallyAsync(() => cluster.Log.HasMessage("the clocks of brokers 3 and "));
 
         // A controller knows only the clocks that it has heard of late.
         await TestCluster.EventuallyAsync(async () =>
@@ -184,17 +184,17 @@ public sealed class HealthTests
         await using var cluster = await TestCluster.FormedAsync(3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = 3, ReplicationFactor = 3 };
-        await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
         await RestartableAsync(cluster, 1, 2, 3);
 
         await cluster.KillAsync(3);
         foreach (var id in (int[])[1, 2])
         {
-            (HttpStatusCode Status, string Text) answer = default;
+            (HttpStatusCode Status, string Text) response = default;
             await TestCluster.EventuallyAsync(async () =>
-                (answer = await GetAsync(cluster[id], "/restartz")).Text.Contains("the metadata quorum: 2 of 3 voters are available\n", StringComparison.Ordinal));
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.Status);
-            Assert.StartsWith("not now\n", answer.Text, StringComparison.Ordinal);
+                (response = await GetAsync(cluster[id], "/restartz")).Text.Contains("the metadata quorum: 2 of 3 voters are available\n", StringComparison.Ordinal));
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.Status);
+            Assert.StartsWith("not now\n", response.Text, StringComparison.Ordinal);
         }
 
         await cluster.StartAsync(3);
@@ -208,7 +208,7 @@ public sealed class HealthTests
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1, 2] }] };
-        await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
         await TestCluster.EventuallyAsync(() => cluster[3].Node.Host.WitnessedPartitions.Any());
         await RestartableAsync(cluster, 1, 2, 3);
 
@@ -225,11 +225,11 @@ public sealed class HealthTests
         await cluster.StartAllAsync(1, 2, 3);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
         var topic = new CreateTopicsRequest.CreatableTopic { Name = "orders", NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { PartitionIndex = 0, BrokerIds = [1] }] };
-        await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [topic] }, 7);
         await RestartableAsync(cluster, 1, 2, 3);
         disk.Inject(new SimulatedFault(DiskOperation.Open, "orders-0.", Times: int.MaxValue) { Failure = DiskFailure.Access });
 
-        await client.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(AdminRequests.Move(("orders", 0, [1, 2, 3])), 0);
+        await client.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(AdminRequests.Move(("orders", 0, [1, 2, 3])), 0);
 
         await TestCluster.EventuallyAsync(() => new RestartCheck(cluster[1].Node, cluster[1].Member).Reasons().Contains("orders-0: 1 of 3 replicas are in sync"));
         disk.HealFaults();
@@ -261,7 +261,7 @@ public sealed class HealthTests
     [InlineData(2, 2, 3, 2, 3, 1, false)] // the third is filled again
     [InlineData(1, 1, 3, 1, 3, 1, false)] // one copy becomes three
     [InlineData(3, 3, 5, 3, 5, 2, true)] // three become five, and are enough already
-    public void A_partition_survives_when_whoever_is_left_is_a_majority_and_enough_for_acks_all(
+    public void A_partition_survives_when_the_remaining_replicas_are_a_majority_and_enough_for_acks_all(
         int voters, int present, int presentMax, int inSync, int inSyncMax, int inSyncMin, bool survives)
     {
         var uuid = Guid.NewGuid();

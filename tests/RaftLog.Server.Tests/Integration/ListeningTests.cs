@@ -21,7 +21,7 @@ public sealed class ListeningTests
         foreach (var address in (IPAddress[])[IPAddress.Loopback, IPAddress.IPv6Loopback])
         {
             using var client = await RawClient.ConnectAsync(new IPEndPoint(address, kafka.Port));
-            var metadata = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+            var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
             Assert.Equal(("127.0.0.1", kafka.Port), (metadata.Brokers[0].Host, metadata.Brokers[0].Port));
 
             using var http = new HttpClient();
@@ -44,7 +44,7 @@ public sealed class ListeningTests
     }
 
     [Fact]
-    public async Task A_port_that_somebody_has_at_the_other_address_of_localhost_is_a_warning()
+    public async Task A_port_in_use_on_the_other_localhost_address_is_a_warning()
     {
         Loopback.NeedsIPv6();
         using var held = Loopback.HoldPort(out var port);
@@ -55,8 +55,8 @@ public sealed class ListeningTests
         await using var broker = await StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Port = port }] }, log);
 
         using var client = await RawClient.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
-        await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
-        Assert.True(log.Says($"Port {port} on ::1 is in use by another process, so listeners.0 listens on 127.0.0.1 only."), string.Join('\n', log.Lines));
+        await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+        Assert.True(log.HasMessage($"Port {port} on ::1 is in use by another process, so listeners.0 listens on 127.0.0.1 only."), string.Join('\n', log.Lines));
     }
 
     [Theory]
@@ -70,10 +70,10 @@ public sealed class ListeningTests
         var port = ((IPEndPoint)taken.LocalEndpoint).Port;
         var log = new RecordedLog();
 
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(
             () => StartAsync(new BrokerOptions { Listeners = [new ListenerOptions { Address = address, Port = port }] }, log));
 
-        Assert.Equal(string.Format(System.Globalization.CultureInfo.InvariantCulture, message, port), refusal.Message);
+        Assert.Equal(string.Format(System.Globalization.CultureInfo.InvariantCulture, message, port), rejection.Message);
         Assert.Empty(log.Lines);
     }
 

@@ -18,7 +18,7 @@ public sealed class LostLeadershipTests
             Topics = [new CreateTopicsRequest.CreatableTopic { Name = "t", NumPartitions = 1, ReplicationFactor = 3 }],
             TimeoutMs = 20_000,
         };
-        Assert.Equal(ErrorCode.None, (await setUp.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(create, 6)).Topics[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, (await setUp.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(create, 6)).Topics[0].ErrorCode);
         var leader = -1;
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => b.Member.Metadata.Image.TopicsByName.TryGetValue("t", out var topic)
             && (leader = topic.Partitions[0].State.Leader.Value) > 0 && leader == cluster.Image(1).TopicsByName["t"].Partitions[0].State.Leader.Value));
@@ -32,7 +32,7 @@ public sealed class LostLeadershipTests
 
         await TestCluster.EventuallyAsync(() => !replica.Status.IsLeader);
         using var client = await RawClient.ConnectAsync(cluster[leader].KafkaEndpoints[0]);
-        var produced = await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
 
         Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (produced.Only().ErrorCode, produced.Only().CurrentLeader.LeaderId, produced.Only().CurrentLeader.LeaderEpoch));
         Assert.Empty(produced.NodeEndpoints);
@@ -52,6 +52,6 @@ public sealed class LostLeadershipTests
         await cluster.KillAsync(3);
 
         await TestCluster.EventuallyAsync(async () =>
-            (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12)).Only().ErrorCode == ErrorCode.NotLeaderOrFollower);
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12)).Only().ErrorCode == ErrorCode.NotLeaderOrFollower);
     }
 }

@@ -23,10 +23,10 @@ public sealed class MetadataRecoveryTests
         await scene.KillAsync(3, 2);
         scene.Wipe(3);
         scene.MoveToNewDisk(2);
-        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.Says("raftlog broker metadata recover"));
+        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("raftlog broker metadata recover"));
         await scene.KillAsync(1);
         var waiting = scene.Cluster.StartAllAsync(2, 3);
-        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.Says("was copied, moved or rolled back") && scene.Disk(3).ListDirectories("").Contains("__cluster_metadata-0"));
+        await TestCluster.EventuallyAsync(() => scene.Cluster.Log.HasMessage("was copied, moved or rolled back") && scene.Disk(3).ListDirectories("").Contains("__cluster_metadata-0"));
 
         var term = scene.Recover(1);
         await scene.Cluster.StartAllAsync(1);
@@ -64,7 +64,7 @@ public sealed class MetadataRecoveryTests
     [Fact]
     public async Task Brokers_that_are_ahead_of_the_survivor_keep_their_records_and_no_producer_id_is_reused()
     {
-        await using var scene = await RecoveryScene.StartAsync(7);
+        await using var scene = await RecoveryScenario.StartAsync(7);
         var cluster = scene.Cluster;
         await cluster.CreateAsync("moved", 2);
         await cluster.CreateAsync("grown", 7);
@@ -90,7 +90,7 @@ public sealed class MetadataRecoveryTests
         await scene.AllSeedsVoteAsync(term);
         Assert.Equal(["grown", "moved"], cluster.Image(7).TopicsByName.Keys);
         Assert.Equal(["late-0"], UnknownReplicas.List(scene.Disk(7), cluster.Image(7)));
-        Assert.True(cluster.Log.Says("does not list the topic of the folders late-0."));
+        Assert.True(cluster.Log.HasMessage("does not list the topic of the folders late-0."));
         Assert.Contains(OldLog, scene.Quarantined(7));
         Assert.Contains(scene.Quarantined(7), static folder => folder.StartsWith("grown-1.", StringComparison.Ordinal));
         await scene.PartitionAsync("moved", static partition => partition is { HasTarget: false, Leader.Value: 2 }); // the lost reassignment is undone
@@ -104,7 +104,7 @@ public sealed class MetadataRecoveryTests
     [Fact]
     public async Task An_old_majority_that_hears_of_the_recovery_elects_no_controller_and_keeps_its_logs_until_the_survivor_leads()
     {
-        await using var scene = await RecoveryScene.StartAsync(7);
+        await using var scene = await RecoveryScenario.StartAsync(7);
         await scene.KillAsync(1, 2, 3, 7);
         var term = scene.Recover(1);
         await scene.Cluster.StartAllAsync(1, 7);
@@ -137,7 +137,7 @@ public sealed class MetadataRecoveryTests
     [Fact]
     public async Task An_isolated_old_majority_gives_up_its_controller_when_the_network_heals()
     {
-        await using var scene = await RecoveryScene.StartAsync();
+        await using var scene = await RecoveryScenario.StartAsync();
         await scene.KillAsync(1);
         scene.Cluster.Network.Isolate(1, 2, 3);
         await scene.Cluster.CreateAsync("split", 2);
@@ -208,8 +208,8 @@ public sealed class MetadataRecoveryTests
         Assert.Equal([MetadataCopyState.Intact, MetadataCopyState.Interrupted, MetadataCopyState.Recovered], seen.Keys.Order());
         var interrupted = seen[MetadataCopyState.Interrupted];
         await using var restarted = new TestCluster(3) { OwnDisk = _ => interrupted };
-        var refusal = await Assert.ThrowsAsync<BrokerStartException>(() => restarted.StartAsync(1));
-        Assert.Contains("was interrupted. Finish it", refusal.Message, StringComparison.Ordinal);
+        var rejection = await Assert.ThrowsAsync<BrokerStartException>(() => restarted.StartAsync(1));
+        Assert.Contains("was interrupted. Finish it", rejection.Message, StringComparison.Ordinal);
         Recover(interrupted);
         await restarted.StartAllAsync(1);
         Assert.True(restarted[1].Member.Metadata.IsController);
@@ -218,9 +218,9 @@ public sealed class MetadataRecoveryTests
     }
 
     /// <summary>Every seed has the one record of <c>orders</c>.</summary>
-    private static async Task<RecoveryScene> WithOrdersAsync(params int[] nonVoters)
+    private static async Task<RecoveryScenario> WithOrdersAsync(params int[] nonVoters)
     {
-        var scene = await RecoveryScene.StartAsync(nonVoters);
+        var scene = await RecoveryScenario.StartAsync(nonVoters);
         await scene.Cluster.CreateAsync("orders", 1, 2, 3);
         await scene.ProduceAsync("orders");
         await TestCluster.EventuallyAsync(() => Enumerable.Range(1, 3).All(id =>

@@ -13,7 +13,7 @@ public sealed class PermissionTests
     private const string Password = "the-same-for-both";
 
     [Fact]
-    public async Task What_travels_to_the_controller_is_judged_there_by_the_rules_for_the_client()
+    public async Task A_forwarded_request_is_authorized_on_the_controller_with_the_clients_ACLs()
     {
         await using var cluster = new TestCluster(3) { IsSteady = true };
         await Task.WhenAll(cluster.StartAsync(1, Guard), cluster.StartAsync(2, Guard), cluster.StartAsync(3, Guard));
@@ -21,7 +21,7 @@ public sealed class PermissionTests
         var others = Enumerable.Range(1, 3).Where(id => id != controller).ToList();
         using var admin = await ConnectAsync(cluster[others[0]], "admin");
         var user = new AlterUserScramCredentialsRequest { Upsertions = [AdminRequests.Upsertion("shop", 1, Password)] };
-        Assert.Empty(Answers.ErrorsIn(await admin.AskAsync(ApiKey.AlterUserScramCredentials, user, 0)));
+        Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.AlterUserScramCredentials, user, 0)));
         await TestCluster.EventuallyAsync(() => cluster.Image(others[1]).Users.ContainsKey("shop"));
         using var shop = await ConnectAsync(cluster[others[1]], "shop");
 
@@ -36,13 +36,13 @@ public sealed class PermissionTests
             Operation = (sbyte)AclOperation.Create,
             PermissionType = (sbyte)AclPermission.Allow,
         };
-        Assert.Empty(Answers.ErrorsIn(await admin.AskAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+        Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
 
         Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], await CreateAsync(shop, "shop-1", "other"));
-        Assert.Equal(ErrorCode.ClusterAuthorizationFailed.ToString(), Answers.ErrorsIn(await shop.AskAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
+        Assert.Equal(ErrorCode.ClusterAuthorizationFailed.ToString(), ResponseInspector.ErrorsIn(await shop.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = [rule] }, 3)));
 
         var all = new DeleteAclsRequest.DeleteAclsFilter { ResourceTypeFilter = 1, PatternTypeFilter = 1, Operation = 1, PermissionType = 1 };
-        Assert.Empty(Answers.ErrorsIn(await admin.AskAsync(ApiKey.DeleteAcls, new DeleteAclsRequest { Filters = [all] }, 3)));
+        Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.DeleteAcls, new DeleteAclsRequest { Filters = [all] }, 3)));
         Assert.Equal([ErrorCode.TopicAuthorizationFailed], await CreateAsync(shop, "shop-2"));
     }
 
@@ -62,7 +62,7 @@ public sealed class PermissionTests
     private static async Task<IEnumerable<ErrorCode>> CreateAsync(RawClient client, params string[] names)
     {
         var request = AdminRequests.Create([.. names.Select(static name => AdminRequests.Topic(name))]);
-        var answer = (CreateTopicsResponse)await client.AskAsync(ApiKey.CreateTopics, request, 7);
-        return answer.Topics.Select(static row => row.ErrorCode);
+        var response = (CreateTopicsResponse)await client.RoundTripAsync(ApiKey.CreateTopics, request, 7);
+        return response.Topics.Select(static row => row.ErrorCode);
     }
 }

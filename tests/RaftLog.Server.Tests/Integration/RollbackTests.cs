@@ -39,7 +39,7 @@ public sealed class RollbackTests
     }
 
     [Fact]
-    public async Task What_was_moved_away_while_its_broker_was_down_goes_when_that_is_back_and_stays_gone()
+    public async Task A_replica_reassigned_while_its_broker_was_down_is_deleted_permanently_on_restart()
     {
         await using var cluster = await TestCluster.FormedAsync(3);
         await cluster[1].Member.Metadata.CreateInternalTopicAsync("__consumer_offsets", TestContext.Current.CancellationToken);
@@ -74,8 +74,8 @@ public sealed class RollbackTests
     private static async Task ProduceAsync(BrokerServer leader, int records)
     {
         using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(
             Batches.Produce(Orders.Topic, Orders.Partition, Batches.Of([.. Enumerable.Range(0, records).Select(static i => $"v{i}")])), 9);
-        Assert.Equal(ErrorCode.None, answer.Only().ErrorCode);
+        Assert.Equal(ErrorCode.None, response.Only().ErrorCode);
     }
 }

@@ -26,8 +26,8 @@ public sealed class UncleanElectionTests
         Assert.Equal((ErrorCode.None, null), await ElectAsync(cluster));
 
         Assert.Equal(5, await ProduceAsync(cluster, records: 2));
-        Assert.True(cluster.Log.Says("orders-0 has lost its majority and continues from broker 1's replica"));
-        Assert.True(cluster.Log.Says("orders-0 has permanently lost its majority and continues from this broker's replica alone"));
+        Assert.True(cluster.Log.HasMessage("orders-0 has lost its majority and continues from broker 1's replica"));
+        Assert.True(cluster.Log.HasMessage("orders-0 has permanently lost its majority and continues from this broker's replica alone"));
         Assert.Equal(ErrorCode.ElectionNotNeeded, (await ElectAsync(cluster)).Error);
         cluster.Wipe(7);
         cluster.Wipe(8);
@@ -98,9 +98,9 @@ public sealed class UncleanElectionTests
         await MoveAsync(cluster, new TopicPartition("__consumer_offsets", 4), 2, 7, 8);
         await LoseAsync(cluster, 7, 8);
 
-        var answer = await AskAsync(cluster, new() { ElectionType = 1, TopicPartitions = null, TimeoutMs = 20_000 });
+        var response = await AskAsync(cluster, new() { ElectionType = 1, TopicPartitions = null, TimeoutMs = 20_000 });
 
-        var rows = answer.ReplicaElectionResults.SelectMany(static t => t.PartitionResult.Select(row => (t.Topic, row.PartitionId, row.ErrorCode)));
+        var rows = response.ReplicaElectionResults.SelectMany(static t => t.PartitionResult.Select(row => (t.Topic, row.PartitionId, row.ErrorCode)));
         Assert.Contains(("orders", 0, ErrorCode.None), rows);
         Assert.Contains(("__consumer_offsets", 4, ErrorCode.None), rows);
         var image = cluster.Image(await cluster.ControllerAsync());
@@ -110,7 +110,7 @@ public sealed class UncleanElectionTests
     }
 
     [Fact]
-    public async Task A_broker_of_an_older_release_is_named_in_the_answer()
+    public async Task A_broker_of_an_older_release_is_named_in_the_response()
     {
         await using var cluster = new TestCluster(3) { FormatLevelMax = ClusterFeatures.UncleanElectionLevel - 1 };
         await cluster.StartAllAsync(1, 2, 3);
@@ -163,7 +163,7 @@ public sealed class UncleanElectionTests
     private static async Task<ElectLeadersResponse> AskAsync(TestCluster cluster, ElectLeadersRequest request)
     {
         using var client = await RawClient.ConnectAsync(cluster[2].KafkaEndpoints[0]);
-        return await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
+        return await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
     }
 
     /// <summary>Produces to the current leader as a new idempotent producer, so a retried batch is written once. Returns the first offset.</summary>
@@ -171,17 +171,17 @@ public sealed class UncleanElectionTests
     {
         var producer = new RecordBatchOptions { ProducerId = Interlocked.Increment(ref _lastProducerId), ProducerEpoch = 0, BaseSequence = 0 };
         var batch = Batches.Of(producer, [.. Enumerable.Range(0, records).Select(static i => $"v{i}")]);
-        ProduceResponse.PartitionProduceResponse answer = new();
+        ProduceResponse.PartitionProduceResponse response = new();
         await TestCluster.EventuallyAsync(async () =>
         {
             var leader = cluster.Brokers.FirstOrDefault(static broker => broker.Node.Host.TryGet(Orders, out var replica) && replica.Status.IsLeader);
             if (leader is null) return false;
             using var client = await RawClient.ConnectAsync(leader.KafkaEndpoints[0]);
-            answer = await client.ProduceAsync(Orders.Topic, batch);
-            return answer.ErrorCode != ErrorCode.NotLeaderOrFollower;
+            response = await client.ProduceAsync(Orders.Topic, batch);
+            return response.ErrorCode != ErrorCode.NotLeaderOrFollower;
         });
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
-        return answer.BaseOffset;
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
+        return response.BaseOffset;
     }
 
     private static async Task WholeAsync(TestCluster cluster, int records)

@@ -26,7 +26,7 @@ public sealed class UpgradeTests : IAsyncDisposable
 
         // More than the segment of a compacted internal topic, and far less than this one's segment.bytes.
         for (var i = 0; i < 22; i++) await client.CommitAsync(1, records: 50);
-        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.Says("__consumer_offsets is not compacted"));
+        await TestCluster.EventuallyAsync(() => _cluster.Nodes.Log.HasMessage("__consumer_offsets is not compacted"));
 
         _cluster.Nodes.FormatLevelMax = ClusterFeatures.TransactionsLevel;
         foreach (var id in Ids)

@@ -40,10 +40,10 @@ public sealed class WitnessTests
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         using var client = await RawClient.ConnectAsync(cluster[3].KafkaEndpoints[0]);
 
-        var metadata = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 9);
-        var described = await client.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
+        var metadata = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "orders" }] }, 9);
+        var described = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
             new DescribeTopicPartitionsRequest { Topics = [new() { Name = "orders" }], ResponsePartitionLimit = 10 }, 0);
-        var folders = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
+        var folders = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
 
         var partition = Assert.Single(Assert.Single(metadata.Topics).Partitions);
         Assert.Equal([1, 2], partition.ReplicaNodes);
@@ -59,17 +59,17 @@ public sealed class WitnessTests
     {
         await using var cluster = await TestCluster.FormedAsync(2);
         using var client = await RawClient.ConnectAsync(cluster[1].KafkaEndpoints[0]);
-        var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = "orders", NumPartitions = 1, ReplicationFactor = 2, Assignments = [], Configs = [] }] }, 7);
         Assert.Equal(ErrorCode.None, Assert.Single(created.Topics).ErrorCode);
         Assert.Contains("no other broker is available to host its witnesses", created.Topics[0].ErrorMessage, StringComparison.Ordinal);
-        Assert.True(cluster.Log.Says("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
+        Assert.True(cluster.Log.HasMessage("Topic orders has 2 replicas, and no spare broker to host its witnesses"));
 
         await cluster.StartAsync(3);
         await TestCluster.EventuallyAsync(() => cluster.Brokers.All(b => IsWhole(b.Member.Metadata.Image, "orders")));
         Assert.Single(cluster[3].Node.Host.WitnessedPartitions);
 
-        var moved = await client.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
+        var moved = await client.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
             new AlterPartitionReassignmentsRequest
             {
                 TimeoutMs = 30_000,
@@ -115,7 +115,7 @@ public sealed class WitnessTests
             ReplicationFactor = -1,
             Assignments = [new() { PartitionIndex = 0, BrokerIds = [.. replicas] }],
         };
-        var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] }, 7);
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [topic] }, 7);
         Assert.Equal((ErrorCode.None, null), (Assert.Single(created.Topics).ErrorCode, created.Topics[0].ErrorMessage));
         await cluster.EverywhereAsync(name, static partition => !partition.Leader.IsNone);
     }
@@ -146,7 +146,7 @@ public sealed class WitnessTests
         await TestCluster.EventuallyAsync(async () =>
         {
             using var client = await RawClient.ConnectAsync(cluster[await LeaderAsync(cluster, topic)].KafkaEndpoints[0]);
-            read = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only();
+            read = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch(topic, 0, 0), 11)).Only();
             return read is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 };
         });
         return read.Values();

@@ -5,7 +5,7 @@ namespace RaftLog.Server.Tests.Net;
 public sealed class BudgetAndPoolTests
 {
     [Fact]
-    public async Task Who_does_not_fit_waits_until_enough_is_given_back_and_in_order()
+    public async Task Reservations_over_the_limit_wait_in_order_until_enough_is_released()
     {
         var budget = new ByteBudget(100);
         var (a, b, c, d) = (new object(), new object(), new object(), new object());
@@ -82,6 +82,6 @@ public sealed class BudgetAndPoolTests
     [InlineData(new byte[] { (byte)'G', (byte)'E', (byte)'T', (byte)' ' }, "HTTP")]
     [InlineData(new byte[] { 0, 0, 0, 20 }, null)]
     [InlineData(new byte[] { 0x16, 0x03 }, null)]
-    public void What_people_point_at_the_wrong_port_is_recognised(byte[] start, string? protocol) =>
+    public void Other_protocols_sent_to_the_wrong_port_are_recognised(byte[] start, string? protocol) =>
         Assert.Equal(protocol, ForeignProtocol.Recognise(start));
 }

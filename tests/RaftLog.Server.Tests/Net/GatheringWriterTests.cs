@@ -107,7 +107,7 @@ public sealed class GatheringWriterTests
     }
 
     [Fact]
-    public async Task What_was_not_flushed_is_not_sent_and_the_end_reaches_the_pipe()
+    public async Task Unflushed_data_is_not_sent_and_completion_reaches_the_pipe()
     {
         await using var ends = await Ends.ConnectAsync();
         ends.Writer.Write("sent"u8);

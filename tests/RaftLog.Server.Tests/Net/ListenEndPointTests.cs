@@ -54,9 +54,9 @@ public sealed class ListenEndPointTests
         var port = ((IPEndPoint)taken.LocalEndPoint!).Port;
         using var both = ListenEndPoint.Localhost(port);
 
-        var refusal = Assert.Throws<ListenException>(both.Open);
+        var rejection = Assert.Throws<ListenException>(both.Open);
 
-        Assert.Equal((new IPEndPoint(IPAddress.Loopback, port), SocketError.AddressAlreadyInUse), (refusal.Address, refusal.Error));
+        Assert.Equal((new IPEndPoint(IPAddress.Loopback, port), SocketError.AddressAlreadyInUse), (rejection.Address, rejection.Error));
         Assert.Equal(0, both.OpenCount);
     }
 

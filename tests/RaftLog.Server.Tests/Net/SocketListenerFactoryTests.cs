@@ -34,7 +34,7 @@ public sealed class SocketListenerFactoryTests
     }
 
     [Fact]
-    public async Task An_address_in_use_is_told_as_Kestrel_tells_it()
+    public async Task An_address_in_use_is_reported_as_Kestrel_reports_it()
     {
         var stop = TestContext.Current.CancellationToken;
         var factory = new SocketListenerFactory(new OptionsFactory<SocketTransportOptions>([], []), NullLoggerFactory.Instance);

@@ -43,7 +43,7 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
     [InlineData(BrokerState.Starting, 200, 503, 503, "starting\n")]
     [InlineData(BrokerState.Ready, 200, 200, 200, "ok\n")]
     [InlineData(BrokerState.Draining, 200, 503, 200, "draining\n")]
-    public async Task Probes_answer_for_each_state(BrokerState state, int alive, int ready, int started, string readyText)
+    public async Task Probes_respond_for_each_state(BrokerState state, int alive, int ready, int started, string readyText)
     {
         _health.State = state;
 
@@ -66,7 +66,7 @@ public sealed class AdminEndpointsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_wrong_and_keeps_nobody_from_being_served_is_shown_and_leaves_the_broker_ready()
+    public async Task A_problem_that_affects_no_client_is_shown_and_leaves_the_broker_ready()
     {
         _health.Rows = [new("metadata", true, "led"), new("storage", false, "1 replicas failed", IsRequired: false)];
 

@@ -89,7 +89,7 @@ public class BrokerMetricsTests
     }
 
     [Fact]
-    public async Task What_alerts_watch_begins_at_zero()
+    public async Task Metrics_used_by_alerts_start_at_zero()
     {
         var metrics = new BrokerMetrics(new MetricsOptions(), Names);
         metrics.Connections.Listening("external");

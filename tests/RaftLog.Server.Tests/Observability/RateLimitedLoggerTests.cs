@@ -53,7 +53,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_held_back_is_written_at_the_end_in_the_order_in_which_it_came_last()
+    public void Deferred_lines_are_written_at_shutdown_in_order_of_last_occurrence()
     {
         foreach (var topic in (string[])["a", "b", "b", "a", "b", "a"]) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), topic);
         _time.Advance(TimeSpan.FromSeconds(7));
@@ -67,7 +67,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void What_is_written_early_when_a_stop_begins_is_held_back_again_until_it_ends()
+    public void Lines_flushed_when_shutdown_begins_are_deferred_again_until_it_ends()
     {
         for (var i = 0; i < 3; i++) Refused(_logger, new IPEndPoint(IPAddress.Loopback, 1), "a");
         _lines.FlushSuppressed();
@@ -79,7 +79,7 @@ public sealed partial class RateLimitedLoggerTests : IDisposable
     }
 
     [Fact]
-    public void What_a_held_line_speaks_of_may_be_gone_when_it_is_written()
+    public void A_deferred_log_line_can_outlive_its_arguments()
     {
         var request = new Request();
         for (var i = 0; i < 2; i++) Ended(_logger, request);

@@ -44,10 +44,10 @@ public class UnitsTests
     [InlineData("9223372036854775808")]
     [InlineData("8388608TiB")]
     [InlineData("99999999999999999999999999999999999999999")]
-    public void What_is_no_size_is_refused(string text) => Assert.False(Units.TryParseSize(text, out _));
+    public void An_invalid_size_is_rejected(string text) => Assert.False(Units.TryParseSize(text, out _));
 
     [Fact]
-    public void What_is_written_reads_back_as_the_same() =>
+    public void Written_values_round_trip() =>
         Gen.Long[0, long.MaxValue].Select(Gen.Int[0, 62], (value, shift) => value >> shift).ForAll(value =>
             Units.TryParseSize(Units.FormatSize(value), out var bytes) && bytes == value
             && Units.TryParseMilliseconds(Units.FormatMilliseconds(value), out var milliseconds) && milliseconds == value);

@@ -4,14 +4,14 @@ using RaftLog.Coordination.Metadata;
 using RaftLog.Protocol;
 using RaftLog.Server.Security.Authentication;
 using RaftLog.Simulation.Wire;
-using static RaftLog.Server.Tests.Security.LoginBench;
+using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
 /// <summary>PLAIN and SCRAM themselves.</summary>
 public sealed class MechanismTests : IDisposable
 {
-    private readonly LoginBench _bench = new();
+    private readonly AuthenticationHarness _bench = new();
 
     public void Dispose() => _bench.Dispose();
 
@@ -21,12 +21,12 @@ public sealed class MechanismTests : IDisposable
     public async Task The_configured_administrator_fails_a_running_SCRAM_exchange_only_if_the_new_user_replaces_it(string newUser, ErrorCode expected)
     {
         var login = _bench.NewLogin();
-        login.SelectMechanism(LoginBench.Sha256, 1);
+        login.SelectMechanism(AuthenticationHarness.Sha256, 1);
         var client = new ScramClient(HashAlgorithmName.SHA256, "admin", "first-secret");
-        var challenge = await LoginBench.SayAsync(login, client.First);
+        var challenge = await AuthenticationHarness.SayAsync(login, client.First);
 
         await _bench.SetAsync(newUser, "another-secret", iterations: 8192);
-        var end = await LoginBench.SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token)));
+        var end = await AuthenticationHarness.SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token)));
 
         Assert.Equal(expected, end.Error);
     }
@@ -47,7 +47,7 @@ public sealed class MechanismTests : IDisposable
     }
 
     [Fact]
-    public async Task A_nonce_that_is_longer_than_all_that_a_login_needs_is_refused()
+    public async Task An_oversized_nonce_is_rejected()
     {
         await _bench.SetAsync("alice", "secret");
         var longest = new ScramClient(HashAlgorithmName.SHA256, "alice", "secret", new string('n', 4000));
@@ -123,7 +123,7 @@ public sealed class MechanismTests : IDisposable
     }
 
     [Fact]
-    public async Task Strangers_are_challenged_as_users_are_and_always_in_the_same_way()
+    public async Task Unknown_users_get_a_stable_challenge_like_known_users()
     {
         await _bench.SetAsync("alice", "secret", salt: "1x9k2m3n4b5v6c7x8z9a0s1d2f"u8.ToArray(), iterations: 8192);
 
@@ -143,7 +143,7 @@ public sealed class MechanismTests : IDisposable
     [Theory]
     [InlineData(ScramMechanism.Sha256, 4096)]
     [InlineData(ScramMechanism.Sha512, 8192)]
-    public async Task Strangers_have_as_many_iterations_as_users_of_the_same_mechanism(ScramMechanism mechanism, int expected)
+    public async Task Unknown_users_get_the_iteration_count_of_known_users_of_the_same_mechanism(ScramMechanism mechanism, int expected)
     {
         await _bench.SetAsync("alice", "secret", ScramMechanism.Sha256, iterations: 4096);
         await _bench.SetAsync("bob", "secret", ScramMechanism.Sha512, iterations: 8192);
@@ -152,17 +152,17 @@ public sealed class MechanismTests : IDisposable
     }
 
     [Fact]
-    public void Salts_of_strangers_are_the_same_on_every_broker_and_do_not_follow_from_the_id_of_the_cluster()
+    public void Salts_of_unknown_users_match_on_every_broker_and_are_not_derived_from_the_cluster_id()
     {
         var node = Guid.NewGuid();
-        using var one = new LoginBench(node);
-        using var same = new LoginBench(node);
-        using var other = new LoginBench();
+        using var one = new AuthenticationHarness(node);
+        using var same = new AuthenticationHarness(node);
+        using var other = new AuthenticationHarness();
 
         Assert.Equal(SaltIn(one), SaltIn(same));
         Assert.NotEqual(SaltIn(one), SaltIn(other)); // clusters of the same id
 
-        static byte[] SaltIn(LoginBench bench) => [.. bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt];
+        static byte[] SaltIn(AuthenticationHarness bench) => [.. bench.Services.Users.Find("eve", ScramMechanism.Sha256).Credential.Salt];
     }
 
     [Theory]
@@ -199,9 +199,9 @@ public sealed class MechanismTests : IDisposable
         var login = _bench.NewLogin();
         login.SelectMechanism(Plain, 1);
 
-        var answer = await SayAsync(login, token);
+        var response = await SayAsync(login, token);
 
-        Assert.Equal((problem is null ? ErrorCode.None : ErrorCode.SaslAuthenticationFailed, problem), (answer.Error, answer.Message));
+        Assert.Equal((problem is null ? ErrorCode.None : ErrorCode.SaslAuthenticationFailed, problem), (response.Error, response.Message));
         Assert.Equal(problem is null, login.IsAuthenticated);
     }
 

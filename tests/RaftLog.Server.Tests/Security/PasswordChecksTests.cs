@@ -50,7 +50,7 @@ public sealed class PasswordChecksTests : IDisposable
     }
 
     [Fact]
-    public async Task Repeated_logins_do_not_wait_behind_new_ones()
+    public async Task Reauthentication_does_not_wait_behind_initial_authentication()
     {
         var first = BeginLongCheck();
         var waiting = CheckAsync("new", Other);

@@ -96,6 +96,6 @@ public sealed class PrincipalTests
     [InlineData("RULE:(?'n'a)/b/", "'(?' in '(?'n'a)' is not supported")]
     [InlineData("RULE:(a)/$2/", "'$2' in '$2' names no group")]
     [InlineData("RULE:(a)/$&/", "'$' in '$&' names no group")]
-    public void Rules_that_are_none_are_told(string rules, string why) =>
+    public void Invalid_rules_are_reported(string rules, string why) =>
         Assert.StartsWith(why, Assert.Throws<FormatException>(() => PrincipalRules.Parse(rules)).Message, StringComparison.Ordinal);
 }

@@ -8,7 +8,7 @@ using RaftLog.Protocol;
 using RaftLog.Server.Configuration;
 using RaftLog.Server.Security;
 using RaftLog.Server.Security.Authentication;
-using static RaftLog.Server.Tests.Security.LoginBench;
+using static RaftLog.Server.Tests.Security.AuthenticationHarness;
 
 namespace RaftLog.Server.Tests.Security;
 
@@ -19,7 +19,7 @@ public sealed class TokenTests : IDisposable
     private static readonly RSA Key = RSA.Create(2048);
     private static readonly RSA OtherKey = RSA.Create(2048);
 
-    private readonly LoginBench _bench = new();
+    private readonly AuthenticationHarness _bench = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("raftlog-tokens-");
 
     private OAuthTokenValidator? _rules;
@@ -39,7 +39,7 @@ public sealed class TokenTests : IDisposable
         var (login, _) = NewLogin();
 
         Assert.Equal(ErrorCode.SaslAuthenticationFailed, (await SayAsync(login, new string('\u0001', 100_000))).Error);
-        Assert.True(_bench.Log.Says("the message is too long"));
+        Assert.True(_bench.Log.HasMessage("the message is too long"));
     }
 
     [Fact]
@@ -47,11 +47,11 @@ public sealed class TokenTests : IDisposable
     {
         var (login, client) = NewLogin();
 
-        var answer = await SayAsync(login, Message(Token(lifetimeSeconds: 600)));
+        var response = await SayAsync(login, Message(Token(lifetimeSeconds: 600)));
 
-        Assert.Equal((ErrorCode.None, false), (answer.Error, answer.Ends));
+        Assert.Equal((ErrorCode.None, false), (response.Error, response.Ends));
         Assert.Equal("User:alice", client.Principal);
-        Assert.InRange(answer.SessionLifetimeMs, 500_000, 600_000);
+        Assert.InRange(response.SessionLifetimeMs, 500_000, 600_000);
     }
 
     [Theory]
@@ -65,7 +65,7 @@ public sealed class TokenTests : IDisposable
     [InlineData("hmac", "its token is")]
     [InlineData("jwe", "its token is not valid")]
     [InlineData("text", "its token is not valid")]
-    public async Task What_proves_nothing_is_refused_in_two_steps(string wrong, string reason)
+    public async Task An_invalid_token_is_rejected_in_two_steps(string wrong, string reason)
     {
         var token = wrong switch
         {
@@ -88,8 +88,8 @@ public sealed class TokenTests : IDisposable
         Assert.Equal((ErrorCode.None, """{"status":"invalid_token"}"""), (first.Error, Encoding.UTF8.GetString(first.Token)));
         Assert.Equal((ErrorCode.SaslAuthenticationFailed, true), (second.Error, second.Ends));
         Assert.Equal(ClientIdentity.Anonymous, client.Principal);
-        Assert.True(_bench.Log.Says(reason), string.Join('\n', _bench.Log.Lines));
-        Assert.False(_bench.Log.Says(token));
+        Assert.True(_bench.Log.HasMessage(reason), string.Join('\n', _bench.Log.Lines));
+        Assert.False(_bench.Log.HasMessage(token));
     }
 
     [Theory]
@@ -99,10 +99,10 @@ public sealed class TokenTests : IDisposable
     {
         var (login, _) = NewLogin();
 
-        var answer = await SayAsync(login, Message(Token(), start));
+        var response = await SayAsync(login, Message(Token(), start));
 
         Assert.Equal(isRight, login.IsAuthenticated);
-        Assert.Equal(isRight, answer.Token.Length == 0);
+        Assert.Equal(isRight, response.Token.Length == 0);
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class TokenTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewed_keys_count_and_damaged_ones_change_nothing()
+    public async Task Renewed_keys_count_and_corrupt_ones_change_nothing()
     {
         WriteKeys(Key);
         using var rules = Open(Options());
@@ -207,7 +207,7 @@ public sealed class TokenTests : IDisposable
         var source = new Source();
         using var rules = OAuthTokenValidator.Of(Options(), source, null, _bench.Time, _bench.Log.CreateLogger("keys"));
         Assert.Equal("the issuer's signing keys (JWKS) are not loaded yet", (await rules.AuthenticateAsync(Token())).Problem);
-        Assert.True(_bench.Log.Says("OAUTHBEARER authentication fails"));
+        Assert.True(_bench.Log.HasMessage("OAUTHBEARER authentication fails"));
 
         source.Text = KeysOf(Key);
         _bench.Time.Advance(source.RefreshIntervalMin);
@@ -242,7 +242,7 @@ public sealed class TokenTests : IDisposable
         using var rules = Open(new ListenerOAuthOptions { Issuer = issuer, Audience = "raftlog" });
 
         Assert.Equal(problem is null ? "alice" : null, (await rules.AuthenticateAsync(Token(issuer))).User);
-        if (problem is not null) Assert.True(_bench.Log.Says(problem));
+        if (problem is not null) Assert.True(_bench.Log.HasMessage(problem));
     }
 
     [Theory]
@@ -272,8 +272,8 @@ public sealed class TokenTests : IDisposable
         var url = new Uri(app.Urls.First());
 
         Assert.Equal(KeysOf(Key), await new KeyUrl(new Uri(url, "keys")).ReadAsync(TestContext.Current.CancellationToken));
-        var refusal = await Assert.ThrowsAsync<HttpRequestException>(() => new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken));
-        Assert.Equal("the server returned HTTP 302", refusal.Message);
+        var rejection = await Assert.ThrowsAsync<HttpRequestException>(() => new KeyUrl(new Uri(url, "elsewhere")).ReadAsync(TestContext.Current.CancellationToken));
+        Assert.Equal("the server returned HTTP 302", rejection.Message);
     }
 
     private (SaslAuthenticator Login, ClientIdentity Client) NewLogin()

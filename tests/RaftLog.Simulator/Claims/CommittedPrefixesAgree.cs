@@ -13,7 +13,7 @@ namespace RaftLog.Simulator.Claims;
 /// </summary>
 internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration initial)
 {
-    private readonly List<Ghost> _ghost = [];
+    private readonly List<CommittedEntryDigest> _ghost = [];
     private readonly LostHistory _lost = new();
     private readonly Dictionary<long, (uint Crc, LogIndex Index)> _batches = [];
     private readonly Dictionary<(long Producer, short Epoch, int Sequence), long> _idempotent = [];
@@ -118,13 +118,13 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
                 if (log.ReadEntries(next, group.CommitIndex, 1 << 20, lease) != LogReadStatus.Hit)
                     throw new ViolationException("CommittedEntriesAreReadable", $"node {node.Id} {group.Id} index {next}");
             }
-            catch (LogCorruptException corrupt) when (corrupt.Corruption.NextIndex > next && node.IsDamageExpected[group.Id.Partition])
+            catch (LogCorruptException corrupt) when (corrupt.Corruption.NextIndex > next && node.IsCorruptionExpected[group.Id.Partition])
             {
                 Skip(group, LogIndex.Min(corrupt.Corruption.NextIndex - 1, group.CommitIndex), corrupt.Corruption.EndOffset);
                 next = corrupt.Corruption.NextIndex;
                 continue;
             }
-            catch (Exception exception) when (exception is LogCorruptException or StorageFailedException && (node.IsDamageExpected[group.Id.Partition] || node.IsDying))
+            catch (Exception exception) when (exception is LogCorruptException or StorageFailedException && (node.IsCorruptionExpected[group.Id.Partition] || node.IsDying))
             {
                 Skip(group, group.CommitIndex, default);
                 return;
@@ -194,7 +194,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         if (logStart > _trimTarget) throw new ViolationException("OnlyTrimsDelete", $"node {node.Id} {group.Id} starts at {logStart}, nobody trimmed beyond {_trimTarget}");
 
         // A replica that is given up, because it committed what its leader has lost since, may have trimmed that too.
-        var committed = node.IsDamageExpected[group.Id.Partition] ? Offset.Max(EndOffset, _endOffsetBeforeLoss) : EndOffset;
+        var committed = node.IsCorruptionExpected[group.Id.Partition] ? Offset.Max(EndOffset, _endOffsetBeforeLoss) : EndOffset;
         if (logStart > committed)
             throw new ViolationException("TrimsAreCommitted", $"node {node.Id} {group.Id} starts at {logStart}, committed is up to {committed}");
     }
@@ -205,7 +205,7 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         if (_lost.IsGone(group.Node.Term, last, out _)) return;
         while (LastIndex < last)
         {
-            _ghost.Add(new Ghost(Term.None, 0, group.Node.Term));
+            _ghost.Add(new CommittedEntryDigest(Term.None, 0, group.Node.Term));
             _unseenEnd = Offset.Max(_unseenEnd, Offset.Max(endOffset, group.HighWatermark));
             Compaction?.Missed(group.Store.EndOffset);
             IsComplete = false;
@@ -263,15 +263,15 @@ internal sealed class CommittedPrefixesAgree(World world, RaftConfiguration init
         }
 
         _ghost.Add(default);
-        Remember((int)at, new Ghost(entry.Term, crc, group.Node.Term), group, entry);
+        Remember((int)at, new CommittedEntryDigest(entry.Term, crc, group.Node.Term), group, entry);
         if (entry.Term < group.Node.Term) world.Statistics.Sometimes("committed entry of an older term");
         world.Note("commits", node.Id, group.Id.Partition, entry.Index.Value, crc);
     }
 
-    private static ViolationException Disagree(Node node, RaftReplica group, in LogEntry entry, Ghost? committed) => new(nameof(CommittedPrefixesAgree),
+    private static ViolationException Disagree(Node node, RaftReplica group, in LogEntry entry, CommittedEntryDigest? committed) => new(nameof(CommittedPrefixesAgree),
         $"node {node.Id} {group.Id} commits {entry.Kind} of term {entry.Term} at {entry.Index}, where {(committed is { } known ? $"one of term {known.Term}" : "none")} was committed");
 
-    private void Remember(int at, Ghost ghost, RaftReplica group, in LogEntry entry)
+    private void Remember(int at, CommittedEntryDigest ghost, RaftReplica group, in LogEntry entry)
     {
         _ghost[at] = ghost;
         Compaction?.Committed(entry);

@@ -107,7 +107,7 @@ internal sealed class CompactionKeepsTheLatest(World world)
                 foreach (var record in KeyedRecord.AllOf(payload)) held.Add(record.Offset);
             });
         }
-        catch (Exception e) when (e is LogCorruptException or StorageFailedException && node.IsDamageExpected[partition.Id.Partition])
+        catch (Exception e) when (e is LogCorruptException or StorageFailedException && node.IsCorruptionExpected[partition.Id.Partition])
         {
             return null;
         }

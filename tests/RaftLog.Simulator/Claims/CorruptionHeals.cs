@@ -40,7 +40,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
     {
         if (clients.Leader(group) is not { } leader) return [];
         var members = leader.Partitions[group].Replica.Node.Configuration.AllMembers().Where(static member => !member.IsWitness).ToList();
-        var intact = nodes.FindAll(node => members.Contains(node.Member) && !node.IsDamageExpected[group] && !lost.IsLost(group, node.Member));
+        var intact = nodes.FindAll(node => members.Contains(node.Member) && !node.IsCorruptionExpected[group] && !lost.IsLost(group, node.Member));
         return intact.Count == members.Count ? intact : [];
     }
 
@@ -55,7 +55,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
             if (segments.Length == 0) continue;
             var path = $"{log.Directory}/{SegmentNames.Of(segments[^Math.Min(segments.Length, 1 + world.Random.Next(3))].FirstIndex, SegmentNames.LogSuffix)}";
             if (!node.Disk.FileExists(path) || faults.Flushed(node.Disk, path, provenUpTo: null) is not { Kind: EntryKind.Data } entry || !taken.Add(entry.LastIndex)) continue;
-            (node.IsDamageExpected[group], node.IsRefillExpected[group]) = (true, false);
+            (node.IsCorruptionExpected[group], node.IsRefillExpected[group]) = (true, false);
             node.Disk.FlipBit(path, entry.Position + world.Random.Next((int)entry.Length), world.Random.Next(8));
         }
     }
@@ -67,7 +67,7 @@ internal sealed class CorruptionHeals(World world, List<Node> nodes, Clients cli
         var replica = node.Partitions[group].Replica;
         var found = new List<LogCorruption>();
         replica.Store.Repairer.FindCorruption(replica.Store.FirstIndex, replica.Store.LastIndex + 1, long.MaxValue, found);
-        foreach (var damage in found) replica.ReportCorruption(damage);
+        foreach (var corruption in found) replica.ReportCorruption(corruption);
         return (found.FirstOrDefault() ?? replica.Store.Corruption ?? replica.Corruption.Detected) is { } left ? $"node {node.Id}: {left}; " : "";
     }
 }

@@ -28,7 +28,7 @@ internal sealed class GroupsWithTheirDataElect(Swarm swarm, IReadOnlyList<Node> 
         if (!readable.Exists(node => committed.Configuration.IsVoter(node.Member) && EndOf(node.Replicas[group]).CompareTo(witnessed) >= 0)) return false;
 
         // An uncommitted configuration is in force at the replicas that have it.
-        var intact = running.FindAll(node => !node.Replicas[group].Node.IsSuspect || !(swarm.MemoryGroups[group] || node.IsDamageExpected[group]));
+        var intact = running.FindAll(node => !node.Replicas[group].Node.IsSuspect || !(swarm.MemoryGroups[group] || node.IsCorruptionExpected[group]));
         return complete.Select(node => node.Replicas[group].Node.Configuration).Append(committed.Configuration).All(configuration =>
             (AreAll(running, configuration.Voters) && AreAll(running, configuration.OutgoingVoters))
             || (AreMajority(intact, configuration.Voters) && (!configuration.IsJoint || AreMajority(intact, configuration.OutgoingVoters))));

@@ -16,7 +16,7 @@ internal sealed class HighWatermarkNeverRetreats
     {
         var current = group.HighWatermark;
         if (current < before) throw new ViolationException(nameof(HighWatermarkNeverRetreats), $"node {node.Id} {group.Id}: {current} after {before}");
-        if (current > Offset.Max(committedEnd, group.Store.FirstOffset) && !node.IsDamageExpected[group.Id.Partition])
+        if (current > Offset.Max(committedEnd, group.Store.FirstOffset) && !node.IsCorruptionExpected[group.Id.Partition])
             throw new ViolationException("OnlyCommittedIsShown", $"node {node.Id} {group.Id} shows {current}, committed is up to {committedEnd}");
         if (!group.CanServe) return;
         var term = group.Node.Term;

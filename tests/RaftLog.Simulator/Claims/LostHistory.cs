@@ -6,15 +6,15 @@ namespace RaftLog.Simulator.Claims;
 /// </summary>
 internal sealed class LostHistory
 {
-    private readonly List<(Term Leader, LogIndex Kept, Ghost[] Lost)> _losses = [];
+    private readonly List<(Term Leader, LogIndex Kept, CommittedEntryDigest[] Lost)> _losses = [];
 
-    internal void Lose(Term leader, LogIndex kept, ReadOnlySpan<Ghost> lost) => _losses.Add((leader, kept, lost.ToArray()));
+    internal void Lose(Term leader, LogIndex kept, ReadOnlySpan<CommittedEntryDigest> lost) => _losses.Add((leader, kept, lost.ToArray()));
 
     /// <summary>
     /// True where a replica of this term goes by a history that is gone by now. What that has at the index is then in <paramref name="ghost"/>, or nothing
     /// when it ended before.
     /// </summary>
-    internal bool IsGone(Term term, LogIndex index, out Ghost? ghost)
+    internal bool IsGone(Term term, LogIndex index, out CommittedEntryDigest? ghost)
     {
         ghost = null;
         foreach (var (leader, kept, lost) in _losses)

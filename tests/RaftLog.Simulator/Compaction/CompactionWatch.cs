@@ -23,7 +23,7 @@ internal sealed class CompactionWatch(World world, LostMembers lost)
         if (node.IsBeyondRepair(group) || !(replica.MissedCompaction.HasMissedCompaction || isOvertaken)) return;
         world.Statistics.Sometimes("copy left behind by compaction");
         lost.Lose(node, group);
-        (node.IsDamageExpected[group], node.IsRefillExpected[group]) = (true, false);
+        (node.IsCorruptionExpected[group], node.IsRefillExpected[group]) = (true, false);
     }
 
     /// <summary>Soon after a pass, when the replica has caught up after a start, and when it begins or ceases to serve.</summary>

@@ -104,6 +104,6 @@ internal sealed class ScopeReplica
             Configuration = _members,
             AckableIndex = Log.LastIndex,
             CommitIndex = LogIndex.Zero,
-        }, Log, NoChance.Instance);
+        }, Log, ConstantRandom.Instance);
     }
 }

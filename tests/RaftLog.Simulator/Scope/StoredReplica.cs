@@ -109,7 +109,7 @@ internal sealed class StoredReplica
         return _votes[candidate] = Pump(node).Single();
     }
 
-    private RaftNode Start() => new(_options, _restored, _log, NoChance.Instance);
+    private RaftNode Start() => new(_options, _restored, _log, ConstantRandom.Instance);
 
     private static RaftMessage[] Pump(RaftNode node)
     {

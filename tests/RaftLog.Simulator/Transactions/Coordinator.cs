@@ -15,13 +15,13 @@ internal sealed class Coordinator
 
     private readonly TransactionMachine _machine = new();
     private readonly World _world;
-    private readonly Courier _courier;
+    private readonly TransactionTransport _courier;
     private readonly CoordinatorLog _log;
     private readonly Term _term;
     private readonly int _incarnation;
     private readonly int _clockErrorMs;
 
-    internal Coordinator(World world, Courier courier, CoordinatorLog log, Node node)
+    internal Coordinator(World world, TransactionTransport courier, CoordinatorLog log, Node node)
     {
         log.Elect(world);
         (_world, _courier, _log, _term, Node, _incarnation) = (world, courier, log, log.Term, node, node.Incarnation);
@@ -60,11 +60,11 @@ internal sealed class Coordinator
     private void CarryOut(TransactionDecision decision)
     {
         foreach (var record in decision.Records) _log.Append(_term, TransactionRecordCodec.Write(record));
-        var (count, answers, orders) = (_log.Records.Count, decision.Responses.ToArray(), decision.Markers.ToArray());
+        var (count, responses, orders) = (_log.Records.Count, decision.Responses.ToArray(), decision.Markers.ToArray());
         After(_world.Random.Next(10), () =>
         {
             if (!_log.TryCommit(_term, count)) return;
-            foreach (var (ticket, answer) in answers) ((Ticket)ticket).Answered((TransactionResponse)answer);
+            foreach (var (ticket, response) in responses) ((Ticket)ticket).Answered((TransactionResponse)response);
             foreach (var order in orders)
             {
                 if (order.Cause == TransactionEndCause.TimedOut) _world.Statistics.Sometimes("transaction timed out");

@@ -11,7 +11,7 @@ internal sealed class TransactionWorkload
     private readonly World _world;
     private readonly Network _network;
     private readonly IReadOnlyList<Node> _nodes;
-    private readonly Courier _courier;
+    private readonly TransactionTransport _courier;
     private readonly CoordinatorLog _log = new();
     private readonly TransactionFates _fates = new();
     private readonly TransactionalProducer[] _producers;
@@ -28,7 +28,7 @@ internal sealed class TransactionWorkload
     internal TransactionWorkload(World world, int groups, Network network, IReadOnlyList<Node> nodes, Clients clients)
     {
         (_world, _network, _nodes, _isGivenUp) = (world, network, nodes, new bool[groups]);
-        _courier = new Courier(world, network, nodes, clients);
+        _courier = new TransactionTransport(world, network, nodes, clients);
         _tailing = [.. Enumerable.Range(0, groups).Select(_ => new CommittedReader(world, _fates))];
         _stable = [.. Enumerable.Range(0, groups).Select(static _ => new StableOffsetIsBehindOpenTransactions())];
         _producers = [.. Enumerable.Range(0, ProducerCount).Select(i => new TransactionalProducer(world, _courier, () => _coordinator, _fates, groups, i, world.Random.Chance(0.5)))];
@@ -74,7 +74,7 @@ internal sealed class TransactionWorkload
     internal void ReadAll(Node leader, int group)
     {
         // A reader would find the damage, and the group would have to recover once more.
-        if (!IsTrusted(leader, group) || leader.IsDamageExpected[group]) return;
+        if (!IsTrusted(leader, group) || leader.IsCorruptionExpected[group]) return;
         var reader = new CommittedReader(_world, _fates);
         while (reader.Fetch(leader, group))
         {

@@ -10,7 +10,7 @@ namespace RaftLog.Simulator.Transactions;
 /// Protocol v1 cannot tell a late request of one transaction from one of the next (KIP-890). So its requests to the coordinator arrive only while it waits
 /// for them, and it takes a new epoch after it has given up a batch, as clients do. With v2 anything may arrive at any time.
 /// </remarks>
-internal sealed class TransactionalProducer(World world, Courier courier, Func<Coordinator?> coordinator, TransactionFates fates, int groups, int number, bool isProtocolV2)
+internal sealed class TransactionalProducer(World world, TransactionTransport courier, Func<Coordinator?> coordinator, TransactionFates fates, int groups, int number, bool isProtocolV2)
 {
     private const int RetryMs = 300;
     private const int TimeoutMs = 2500;
@@ -103,24 +103,24 @@ internal sealed class TransactionalProducer(World world, Courier courier, Func<C
         }
     }
 
-    private void Ask(TransactionRequest request, Action granted, Action refused)
+    private void Ask(TransactionRequest request, Action granted, Action rejected)
     {
         var step = ++_step;
-        Repeat(() => coordinator()?.Ask(request, () => isProtocolV2 || step == _step, answer => ReplyIn(step, () => Take(answer))));
+        Repeat(() => coordinator()?.Ask(request, () => isProtocolV2 || step == _step, response => ReplyIn(step, () => Take(response))));
 
-        void Take(TransactionResponse answer)
+        void Take(TransactionResponse response)
         {
-            world.Note(request.GetType().Name, number, _transaction, (long)answer.Error, answer.Producer.Epoch);
-            if (answer.Error == ErrorCode.ConcurrentTransactions) return;
+            world.Note(request.GetType().Name, number, _transaction, (long)response.Error, response.Producer.Epoch);
+            if (response.Error == ErrorCode.ConcurrentTransactions) return;
             _step++;
-            if (answer.Error != ErrorCode.None)
+            if (response.Error != ErrorCode.None)
             {
-                refused();
+                rejected();
                 return;
             }
 
-            if (answer.Producer != _identity) Array.Clear(_sequences);
-            _identity = answer.Producer;
+            if (response.Producer != _identity) Array.Clear(_sequences);
+            _identity = response.Producer;
             granted();
         }
     }

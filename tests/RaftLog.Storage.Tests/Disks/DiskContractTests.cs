@@ -9,7 +9,7 @@ public abstract class DiskContractTests
     protected abstract IDisk Disk { get; }
 
     [Fact]
-    public void What_was_written_is_read_back_and_a_read_stops_at_the_end()
+    public void Written_data_is_read_back_and_a_read_stops_at_the_end()
     {
         using var file = Disk.Open("a", DiskOpenMode.CreateNew);
         file.Write([1, 2, 3, 4], 0);
@@ -71,7 +71,7 @@ public abstract class DiskContractTests
     }
 
     [Fact]
-    public void What_is_cut_off_does_not_come_back_when_the_file_grows()
+    public void Truncated_data_does_not_reappear_when_the_file_grows()
     {
         using var file = Disk.Open("a", DiskOpenMode.CreateNew);
         file.Write(Enumerable.Repeat((byte)5, 40_000).ToArray(), 0);
@@ -152,7 +152,7 @@ public abstract class DiskContractTests
     }
 
     [Fact]
-    public void The_name_of_a_deleted_file_is_free_while_somebody_reads_that_file()
+    public void The_name_of_a_deleted_file_is_reusable_while_the_file_is_being_read()
     {
         Write("x", 4);
         using (var open = Disk.Open("x", DiskOpenMode.Read))
@@ -244,7 +244,7 @@ public sealed class PosixDiskContractTests : DiskContractTests, IDisposable
 
     /// <summary>Windows has two ways to do that, and none of them is its usual one.</summary>
     [Fact]
-    public void A_file_is_replaced_while_somebody_reads_it_who_goes_on_with_the_old_one()
+    public void A_reader_keeps_the_old_file_when_the_file_is_replaced()
     {
         Write("x", 0);
         for (byte i = 1; i <= 20; i++)

@@ -6,7 +6,7 @@ namespace RaftLog.Storage.Tests.Disks;
 public sealed class MeasuredDiskTests
 {
     [Fact]
-    public void Writes_and_syncs_are_told_once_each_and_nothing_else_is()
+    public void Writes_and_syncs_are_reported_once_each_and_nothing_else_is()
     {
         var observer = new Observer();
         var disk = new MeasuredDisk(new MemoryDisk(), observer, TimeProvider.System);
@@ -26,7 +26,7 @@ public sealed class MeasuredDiskTests
     }
 
     [Fact]
-    public void What_fails_is_not_told()
+    public void A_failed_operation_is_not_measured()
     {
         var observer = new Observer();
         var inner = new SimulatedDisk(1);

@@ -31,7 +31,7 @@ public sealed class MemoryDiskTests
     [InlineData(Block)]
     [InlineData(Block + 10)]
     [InlineData(3 * Block)]
-    public void What_was_overwritten_or_cut_off_without_a_sync_is_back(int cutTo)
+    public void Unsynced_overwrites_and_truncations_are_reverted(int cutTo)
     {
         var disk = new MemoryDisk(canLosePower: true);
         byte[] synced = [.. Enumerable.Range(0, (2 * Block) + 100).Select(static i => (byte)(i % 251))];

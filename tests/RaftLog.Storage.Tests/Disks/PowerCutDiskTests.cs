@@ -61,7 +61,7 @@ public sealed class PowerCutDiskTests : IDisposable
     }
 
     [Fact]
-    public void What_was_overwritten_goes_back_to_the_last_sync()
+    public void Overwritten_data_reverts_to_the_last_fsync()
     {
         var file = Create("a");
         file.Write([1], 0);

@@ -233,7 +233,7 @@ public sealed class SimulatedDiskTests
     }
 
     [Fact]
-    public void Damage_outlives_crashes()
+    public void Corruption_outlives_crashes()
     {
         var disk = new SimulatedDisk(1);
         CreateDurably(disk, "a", Enumerable.Repeat((byte)1, 1024).ToArray());

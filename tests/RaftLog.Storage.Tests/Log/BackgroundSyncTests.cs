@@ -53,7 +53,7 @@ public sealed class BackgroundSyncTests
     }
 
     [Fact]
-    public void What_else_changes_the_files_waits_for_the_sync()
+    public void Other_file_changes_wait_for_the_fsync()
     {
         using var syncing = new SlowSyncs();
         var disk = new MeasuredDisk(new MemoryDisk(), syncing, TimeProvider.System);

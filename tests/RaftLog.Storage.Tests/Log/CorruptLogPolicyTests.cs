@@ -100,10 +100,10 @@ public class CorruptLogPolicyTests
                 file.SetLength(0);
             },
         ];
-        foreach (var damage in damages)
+        foreach (var corruption in damages)
         {
             var copy = Copy(disk);
-            damage(copy, $"{LogHarness.Directory}/{middle}");
+            corruption(copy, $"{LogHarness.Directory}/{middle}");
 
             AssertGoesOn(copy, written, promise, lostMax: 5);
         }
@@ -181,7 +181,7 @@ public class CorruptLogPolicyTests
     }
 
     [Fact]
-    public void What_decayed_is_passed_over_by_a_search_for_a_time()
+    public void A_timestamp_search_skips_corrupt_data()
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);

@@ -9,7 +9,7 @@ namespace RaftLog.Storage.Tests.Log;
 public sealed class HangingDiskTests
 {
     private static readonly LogOptions InMemory = new() { SyncMode = SyncMode.Memory, BackgroundSyncBytes = 1000 };
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Appends_are_left_to_a_flusher_thread_while_a_sync_hangs()
@@ -21,23 +21,23 @@ public sealed class HangingDiskTests
         var log = new LogHarness(disk, InMemory, scheduler: flusher);
         log.AppendData(1);
         log.Log.WriteAppended();
-        await log.ReachedAsync(1, Patience);
+        await log.ReachedAsync(1, WaitTimeout);
 
         hang.Syncs = true;
         log.AppendData(1, valueBytes: 2000);
         log.Log.WriteAppended();
-        await log.ReachedAsync(2, Patience);
+        await log.ReachedAsync(2, WaitTimeout);
         log.Log.Tick(0);
         log.Log.Tick(10_000);
-        Assert.True(hang.Hangs.WaitOne(Patience));
+        Assert.True(hang.Hangs.WaitOne(WaitTimeout));
         hang.Writes = true;
         Interlocked.Add(ref now, 1000);
         log.AppendData(1);
-        await Task.Run(() => log.Log.WriteAppended(), TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Task.Run(() => log.Log.WriteAppended(), TestContext.Current.CancellationToken).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(2, log.Log.AckableIndex.Value);
 
         hang.End();
-        await log.ReachedAsync(3, Patience);
+        await log.ReachedAsync(3, WaitTimeout);
     }
 
     [Fact]
@@ -49,15 +49,15 @@ public sealed class HangingDiskTests
         var log = new LogHarness(disk, InMemory, scheduler: flusher);
         log.AppendData(1);
         log.Log.WriteAppended();
-        await log.ReachedAsync(1, Patience);
+        await log.ReachedAsync(1, WaitTimeout);
 
         hang.Writes = true;
         log.AppendData(1);
-        await Task.Run(() => log.Log.WriteAppended(mayWriteInline: false), TestContext.Current.CancellationToken).WaitAsync(Patience, TestContext.Current.CancellationToken);
+        await Task.Run(() => log.Log.WriteAppended(mayWriteInline: false), TestContext.Current.CancellationToken).WaitAsync(WaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(1, log.Log.AckableIndex.Value);
 
         hang.End();
-        await log.ReachedAsync(2, Patience);
+        await log.ReachedAsync(2, WaitTimeout);
     }
 
     /// <summary>Keeps the threads that write or sync until it ends.</summary>

@@ -145,7 +145,7 @@ public class LogBehaviourTests
     }
 
     [Fact]
-    public void Trimmed_log_starts_at_a_segment_and_answers_below_start_before_it()
+    public void Trimmed_log_starts_at_a_segment_and_returns_below_start_before_it()
     {
         var log = new LogHarness(_disk);
         PartitionLogTests.FillSegments(log, 60);

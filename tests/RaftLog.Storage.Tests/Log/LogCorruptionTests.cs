@@ -127,7 +127,7 @@ public class LogCorruptionTests
     [InlineData(40, -1L)] // end offset
     [InlineData(96 + 16, -1L)] // a row's position
     [InlineData(96, long.MaxValue)] // a row's index
-    public void Sealed_index_file_that_makes_no_sense_is_not_believed(int at, long value)
+    public void Sealed_index_file_that_makes_no_sense_is_not_trusted(int at, long value)
     {
         var (disk, indexPath, contents) = ClosedLogOfTwoTerms();
         Forge(disk, indexPath, index => BinaryPrimitives.WriteInt64LittleEndian(index.AsSpan(at), value));
@@ -139,7 +139,7 @@ public class LogCorruptionTests
     }
 
     [Fact]
-    public void Sealed_index_file_whose_terms_fall_is_damage_and_no_broken_invariant()
+    public void Sealed_index_file_whose_terms_fall_is_corruption_and_no_broken_invariant()
     {
         var (disk, indexPath, _) = ClosedLogOfTwoTerms();
         Forge(disk, indexPath, static index =>
@@ -182,7 +182,7 @@ public class LogCorruptionTests
     }
 
     [Fact]
-    public void Hole_over_the_headers_is_told_apart_as_well()
+    public void Hole_over_the_headers_is_distinguished_as_well()
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk, new LogOptions());
@@ -417,7 +417,7 @@ public class LogCorruptionTests
         log.Log.Close();
         var path = FirstSegment;
         var image = ReadFile(disk, path);
-        var refused = 0;
+        var rejected = 0;
         for (var position = SegmentHeader.Length; position < image.Length; position++)
         {
             Overwrite(disk, path, position, (byte)(image[position] ^ 0x10));
@@ -429,7 +429,7 @@ public class LogCorruptionTests
             }
             catch (LogCorruptException exception)
             {
-                refused++;
+                rejected++;
                 Assert.Equal(path, exception.Corruption.Path);
             }
 
@@ -437,12 +437,12 @@ public class LogCorruptionTests
             Overwrite(disk, path, position, image[position]);
         }
 
-        Assert.Equal(image.Length - SegmentHeader.Length, refused);
+        Assert.Equal(image.Length - SegmentHeader.Length, rejected);
     }
 
     // An index file spares the scan, and with it the chain that otherwise proves a header.
     [Fact]
-    public void Configuration_entry_with_any_bit_flipped_is_never_believed()
+    public void Configuration_entry_with_any_bit_flipped_is_never_trusted()
     {
         var disk = new MemoryDisk();
         var log = new LogHarness(disk);
@@ -480,7 +480,7 @@ public class LogCorruptionTests
     }
 
     [Fact]
-    public void Damaged_log_can_be_refilled_behind_a_snapshot()
+    public void Corrupt_log_can_be_refilled_behind_a_snapshot()
     {
         var (image, _, _) = SmallSegment();
         image[200] ^= 1;

@@ -135,7 +135,7 @@ public class LogCrashTests
     });
 
     [Fact]
-    public void What_a_kill_left_in_the_page_cache_is_synced_before_it_counts_as_flushed()
+    public void Data_left_in_the_page_cache_by_a_kill_is_fsynced_before_it_counts_as_flushed()
     {
         var disk = new SimulatedDisk(9);
         var killed = new LogHarness(disk, new LogOptions { SyncMode = SyncMode.Memory });

@@ -155,7 +155,7 @@ public class LogFaultTests
     [InlineData(0)]
     [InlineData(1)]
     [Slow(SlowBecause.Exhaustive)]
-    public void What_a_full_disk_interrupted_does_not_come_back_after_a_power_cut(int flushedEntriesDropped)
+    public void A_write_interrupted_by_a_full_disk_does_not_reappear_after_a_power_cut(int flushedEntriesDropped)
     {
         for (var roomBytes = 0; roomBytes < 4000; roomBytes += 31)
         {

@@ -174,15 +174,15 @@ public class RewriteFaultTests
     }
 
     [Fact]
-    public void Damage_is_reported_and_never_becomes_a_gap()
+    public void Corruption_is_reported_and_never_becomes_a_gap()
     {
         var disk = new SimulatedDisk(5);
         var log = Filled(disk);
         disk.FlipBit(PathOf(13, ".log"), 300, 1);
 
-        var damage = Assert.Throws<LogCorruptException>(() => log.Rewrite(Keeps)).Corruption;
+        var corruption = Assert.Throws<LogCorruptException>(() => log.Rewrite(Keeps)).Corruption;
 
-        Assert.Equal((13, 24, 26), (damage.Index.Value, damage.Offset.Value, damage.EndOffset.Value));
+        Assert.Equal((13, 24, 26), (corruption.Index.Value, corruption.Offset.Value, corruption.EndOffset.Value));
         Assert.Equal([1, 9, 13, 17], log.Starts());
         Assert.Empty(log.Failures);
     }
@@ -197,12 +197,12 @@ public class RewriteFaultTests
         log.Rewrite(Keeps);
         log.Log.Close();
         disk.FlipBit(PathOf(1, ".log"), position, 1);
-        var (batches, damaged) = (0, 0);
+        var (batches, corrupt) = (0, 0);
 
         new LogHarness(disk, tolerance: CorruptionTolerance.KeepTail).Log.Replay(
-            new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0, _ => damaged++);
+            new LogIndex(1), (in LogEntry entry, ReadOnlySpan<byte> _) => batches += entry.Kind == EntryKind.Data ? 1 : 0, _ => corrupt++);
 
-        Assert.Equal((4, places), (batches, damaged));
+        Assert.Equal((4, places), (batches, corrupt));
     }
 
     [Theory]

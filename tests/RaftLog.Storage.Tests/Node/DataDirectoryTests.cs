@@ -46,8 +46,8 @@ public sealed class DataDirectoryTests
         if (isFolder) disk.CreateDirectory(name);
         else disk.Open(name, DiskOpenMode.CreateNew).Dispose();
 
-        var refusal = Refused(disk, DataDirectoryProblem.IdentityMissing);
-        Assert.Contains(name, refusal.Message, StringComparison.Ordinal);
+        var rejection = Refused(disk, DataDirectoryProblem.IdentityMissing);
+        Assert.Contains(name, rejection.Message, StringComparison.Ordinal);
         Assert.False(disk.FileExists(DataDirectory.MetaPath));
     }
 
@@ -56,9 +56,9 @@ public sealed class DataDirectoryTests
     {
         var disk = new MemoryDisk();
         Open(disk).Dispose();
-        var refusal = Refused(disk, DataDirectoryProblem.WrongNode, Options() with { NodeId = new NodeId(2) });
-        Assert.Contains("belongs to node 1", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("/data", refusal.Message, StringComparison.Ordinal);
+        var rejection = Refused(disk, DataDirectoryProblem.WrongNode, Options() with { NodeId = new NodeId(2) });
+        Assert.Contains("belongs to node 1", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("/data", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class DataDirectoryTests
     }
 
     [Fact]
-    public void An_unreadable_identity_is_damage()
+    public void An_unreadable_identity_is_corruption()
     {
         var disk = new SimulatedDisk(1);
         Open(disk).Dispose();
@@ -128,27 +128,27 @@ public sealed class DataDirectoryTests
         using (var directory = Open(disk)) uuid = directory.NodeUuid;
         long length;
         using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read)) length = file.Length;
-        var refused = 0;
+        var rejected = 0;
         for (long position = 0; position < length; position++)
         {
             for (var bit = 0; bit < 8; bit++)
             {
-                var damaged = disk.Clone();
-                damaged.FlipBit(DataDirectory.MetaPath, position, bit);
+                var corrupt = disk.Clone();
+                corrupt.FlipBit(DataDirectory.MetaPath, position, bit);
                 try
                 {
-                    using var opened = Open(damaged);
+                    using var opened = Open(corrupt);
                     Assert.Equal((uuid, new NodeId(1)), (opened.NodeUuid, opened.NodeId));
                     Assert.False(opened.IsNew);
                 }
                 catch (DataDirectoryException)
                 {
-                    refused++;
+                    rejected++;
                 }
             }
         }
 
-        Assert.True(refused > length * 6, $"only {refused} of {length * 8} flips were noticed");
+        Assert.True(rejected > length * 6, $"only {rejected} of {length * 8} flips were noticed");
     }
 
     [Fact]
@@ -160,9 +160,9 @@ public sealed class DataDirectoryTests
         using (var file = disk.Open(DataDirectory.MetaPath, DiskOpenMode.Read)) length = file.Length;
         for (long cut = 0; cut < length; cut++)
         {
-            var damaged = disk.Clone();
-            using (var file = damaged.Open(DataDirectory.MetaPath, DiskOpenMode.ReadWrite)) file.SetLength(cut);
-            Refused(damaged, DataDirectoryProblem.Corrupt);
+            var corrupt = disk.Clone();
+            using (var file = corrupt.Open(DataDirectory.MetaPath, DiskOpenMode.ReadWrite)) file.SetLength(cut);
+            Refused(corrupt, DataDirectoryProblem.Corrupt);
         }
     }
 
@@ -171,7 +171,7 @@ public sealed class DataDirectoryTests
     {
         var disk = new MemoryDisk();
         using (var directory = Open(disk)) directory.MarkCleanStop();
-        using (var refused = Open(disk)) Assert.True(refused.WasStoppedCleanly);
+        using (var rejected = Open(disk)) Assert.True(rejected.WasStoppedCleanly);
         using (var directory = Open(disk))
         {
             Assert.True(directory.WasStoppedCleanly);
@@ -363,9 +363,9 @@ public sealed class DataDirectoryTests
 
     private static DataDirectoryException Refused(IDisk disk, DataDirectoryProblem problem, DataDirectoryOptions? options = null)
     {
-        var refusal = Assert.Throws<DataDirectoryException>(() => Open(disk, options));
-        Assert.Equal(problem, refusal.Problem);
-        return refusal;
+        var rejection = Assert.Throws<DataDirectoryException>(() => Open(disk, options));
+        Assert.Equal(problem, rejection.Problem);
+        return rejection;
     }
 
     private static void Overwrite(MemoryDisk disk, ReadOnlySpan<byte> content)

@@ -25,7 +25,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_copy_is_told_from_the_original_until_its_first_start_is_counted()
+    public void A_copy_is_distinguished_from_the_original_until_its_first_start_is_counted()
     {
         var disk = new SimulatedDisk(1);
         DirectoryGeneration.Load(disk).Increment();
@@ -57,7 +57,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_copy_over_the_files_of_a_later_start_is_told_too()
+    public void A_copy_over_the_files_of_a_later_start_is_also_detected()
     {
         var disk = new SimulatedDisk(1);
         DirectoryGeneration.Load(disk).Increment();
@@ -74,7 +74,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_snapshot_looks_sound_and_whoever_saw_a_later_start_knows_better()
+    public void A_restored_snapshot_looks_valid_except_to_a_peer_that_saw_a_later_start()
     {
         var (disk, other) = (new SimulatedDisk(1), new SimulatedDisk(2));
         var snapshot = disk.Clone();
@@ -103,7 +103,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void What_was_remembered_survives_any_power_cut()
+    public void Recorded_state_survives_any_power_cut()
     {
         var disk = new SimulatedDisk(1);
         var age = DirectoryGeneration.Load(disk);
@@ -118,7 +118,7 @@ public sealed class DirectoryGenerationTests
     }
 
     [Fact]
-    public void A_damaged_file_casts_doubt()
+    public void A_corrupt_file_makes_the_generation_uncertain()
     {
         var disk = new SimulatedDisk(1);
         DirectoryGeneration.Load(disk).Increment();

@@ -8,7 +8,7 @@ namespace RaftLog.Storage.Tests.Node;
 
 public sealed class FlusherTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public void Everything_scheduled_is_flushed_after_it_was_scheduled_and_never_twice_at_a_time()
@@ -39,7 +39,7 @@ public sealed class FlusherTests
         using var flusher = new Flusher(threads: 1);
         using var gated = new Gated();
         flusher.Schedule(gated);
-        Assert.True(gated.Entered.WaitOne(Patience));
+        Assert.True(gated.Entered.WaitOne(WaitTimeout));
         for (var i = 0; i < 100; i++) flusher.Schedule(gated);
         gated.Release.Set();
         flusher.Dispose();
@@ -54,7 +54,7 @@ public sealed class FlusherTests
         using var flusher = new Flusher(threads: 1);
         using var gated = new Gated();
         flusher.Schedule(gated);
-        Assert.True(gated.Entered.WaitOne(Patience));
+        Assert.True(gated.Entered.WaitOne(WaitTimeout));
         flusher.Schedule(new Named("a", order));
         flusher.Schedule(new Named("b", order));
         flusher.Schedule(new Named("journal", order, FlushPriority.Urgent));
@@ -77,18 +77,18 @@ public sealed class FlusherTests
         using Gated first = Backlog(), second = Backlog(), third = Backlog(), fourth = Backlog(), modest = new();
 
         foreach (var flushable in (Gated[])[first, second, third, fourth, modest]) flusher.Schedule(flushable);
-        Assert.True(first.Entered.WaitOne(Patience) && modest.Entered.WaitOne(Patience));
+        Assert.True(first.Entered.WaitOne(WaitTimeout) && modest.Entered.WaitOne(WaitTimeout));
         Assert.Equal(3, flusher.Waiting);
 
         // One that hangs loses its turn.
         time.Advance(Flusher.BacklogTimeout);
         modest.Release.Set();
-        Assert.True(second.Entered.WaitOne(Patience));
+        Assert.True(second.Entered.WaitOne(WaitTimeout));
         Assert.Equal(2, flusher.Waiting);
 
         time.Advance(FsyncScheduler.LowVolumeWindow);
         first.Release.Set();
-        Assert.True(third.Entered.WaitOne(Patience) && fourth.Entered.WaitOne(Patience));
+        Assert.True(third.Entered.WaitOne(WaitTimeout) && fourth.Entered.WaitOne(WaitTimeout));
     }
 
     [Fact]
@@ -97,11 +97,11 @@ public sealed class FlusherTests
         var gated = Enumerable.Range(0, 3).Select(static _ => new Gated(FlushPriority.Background)).ToList();
         using var flusher = new Flusher(threads: 3);
         foreach (var one in gated) flusher.Schedule(one);
-        Assert.True(gated[0].Entered.WaitOne(Patience) && gated[1].Entered.WaitOne(Patience));
+        Assert.True(gated[0].Entered.WaitOne(WaitTimeout) && gated[1].Entered.WaitOne(WaitTimeout));
 
         using var ordinary = new Gated();
         flusher.Schedule(ordinary);
-        Assert.True(ordinary.Entered.WaitOne(Patience));
+        Assert.True(ordinary.Entered.WaitOne(WaitTimeout));
         ordinary.Release.Set();
         Assert.Equal(0, gated[2].Flushes);
         foreach (var one in gated) one.Dispose();
@@ -127,7 +127,7 @@ public sealed class FlusherTests
     [Fact]
     public void Stopping_drains_also_what_asks_to_be_flushed_again()
     {
-        var insisting = new Insisting(times: 50);
+        var insisting = new RepeatingFlushable(times: 50);
         var flusher = new Flusher(threads: 3);
         flusher.Schedule(insisting);
         flusher.Dispose();
@@ -145,7 +145,7 @@ public sealed class FlusherTests
         var counters = Enumerable.Range(0, 100).Select(_ => new Counter()).ToArray();
         foreach (var counter in counters) flusher.Schedule(counter);
         flusher.Schedule(gated);
-        Assert.True(gated.Entered.WaitOne(Patience)); // the queue has been as long as it will be, and is empty again
+        Assert.True(gated.Entered.WaitOne(WaitTimeout)); // the queue has been as long as it will be, and is empty again
 
         var allocated = Allocations.Of(() =>
         {
@@ -225,7 +225,7 @@ public sealed class FlusherTests
         {
             Flushes++;
             Entered.Set();
-            Assert.True(Release.WaitOne(Patience));
+            Assert.True(Release.WaitOne(WaitTimeout));
             return false;
         }
 
@@ -249,7 +249,7 @@ public sealed class FlusherTests
         public bool Flush() => throw new InvalidTimeZoneException("a defect of the flushable");
     }
 
-    private sealed class Insisting(int times) : IFlushable
+    private sealed class RepeatingFlushable(int times) : IFlushable
     {
         public int Flushes { get; private set; }
 

@@ -6,7 +6,7 @@ namespace RaftLog.Storage.Tests.Node;
 
 public sealed class IoWorkersTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public void A_full_queue_refuses_and_what_was_taken_is_run_before_the_stop()
@@ -18,9 +18,9 @@ public sealed class IoWorkersTests
         Assert.True(workers.TryRun(new DelegateIoJob(() =>
         {
             entered.Set();
-            Assert.True(release.WaitOne(Patience));
+            Assert.True(release.WaitOne(WaitTimeout));
         })));
-        Assert.True(entered.WaitOne(Patience));
+        Assert.True(entered.WaitOne(WaitTimeout));
         Assert.True(workers.TryRun(new DelegateIoJob(() => runs++)));
         Assert.True(workers.TryRun(new DelegateIoJob(() => runs++)));
         Assert.False(workers.TryRun(new DelegateIoJob(() => runs++)));

@@ -10,7 +10,7 @@ public sealed class RecoveryCheckpointTests
     private static readonly Guid Topic = new("aaaaaaaa-bbbb-cccc-dddd-eeeeeeeeeeee");
 
     [Fact]
-    public void What_was_written_is_read_back()
+    public void Written_data_is_read_back()
     {
         var disk = new MemoryDisk();
         var written = RecoveryCheckpoint.Load(disk);
@@ -30,7 +30,7 @@ public sealed class RecoveryCheckpointTests
     }
 
     [Fact]
-    public void A_damaged_checkpoint_is_a_hint_lost_and_nothing_more()
+    public void A_corrupt_checkpoint_loses_only_a_hint()
     {
         var disk = new SimulatedDisk(1);
         RecoveryCheckpoint.Load(disk).Write([(Group(0), Entry(10))], clean: true);
@@ -40,9 +40,9 @@ public sealed class RecoveryCheckpointTests
         {
             for (var bit = 0; bit < 8; bit++)
             {
-                var damaged = disk.Clone();
-                damaged.FlipBit(RecoveryCheckpoint.Path, position, bit);
-                AssertUseless(damaged);
+                var corrupt = disk.Clone();
+                corrupt.FlipBit(RecoveryCheckpoint.Path, position, bit);
+                AssertUseless(corrupt);
             }
 
             var cut = disk.Clone();

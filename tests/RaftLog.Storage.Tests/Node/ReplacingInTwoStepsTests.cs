@@ -35,15 +35,15 @@ public sealed class ReplacingInTwoStepsTests
     }
 
     [Fact]
-    public void A_new_journal_that_is_damaged_does_not_take_the_place_and_stays()
+    public void A_new_journal_that_is_corrupt_does_not_take_the_place_and_stays()
     {
         var (killed, _) = KillWhileTheJournalIsReplaced();
         killed.FlipBit(NextJournal, JournalFormat.SlotBytes + 40, 0);
         using var directory = Open(new TwoStepDisk(killed));
         for (var start = 0; start < 2; start++)
         {
-            var refusal = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
-            Assert.Contains(NextJournal, refusal.Message, StringComparison.Ordinal);
+            var rejection = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
+            Assert.Contains(NextJournal, rejection.Message, StringComparison.Ordinal);
         }
 
         Assert.False(killed.FileExists(StateJournal.Path));
@@ -54,8 +54,8 @@ public sealed class ReplacingInTwoStepsTests
     {
         var (killed, _) = KillWhileTheJournalIsReplaced();
         using var directory = Open(killed);
-        var refusal = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
-        Assert.Contains("missing", refusal.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<StateJournalCorruptException>(() => StateJournal.Open(directory, new ManualFlushScheduler()));
+        Assert.Contains("missing", rejection.Message, StringComparison.Ordinal);
         directory.RecordBoot();
         Assert.Contains("state.journal.1.tmp", killed.ListFiles(""));
     }

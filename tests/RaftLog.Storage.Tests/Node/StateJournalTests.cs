@@ -13,7 +13,7 @@ public sealed class StateJournalTests
     private static readonly StateJournalOptions Small = new() { GarbageRecordsMax = 4, ExtensionRecords = 2 };
 
     [Fact]
-    public void What_was_saved_is_there_after_reopening()
+    public void Saved_state_survives_reopening()
     {
         var (disk, scheduler) = (NewDisk(), new ManualFlushScheduler());
         using (var journal = Open(disk, scheduler))
@@ -54,7 +54,7 @@ public sealed class StateJournalTests
     }
 
     [Fact]
-    public void Whoever_has_to_wait_for_what_was_saved_gets_it_durable_or_hears_why_not()
+    public void Waiting_for_saved_state_ends_with_durability_or_an_error()
     {
         var (disk, scheduler, listener) = (NewDisk(), new ManualFlushScheduler(), new Listener());
         using var journal = Open(disk, scheduler);
@@ -115,8 +115,8 @@ public sealed class StateJournalTests
     {
         var disk = NewDisk();
         disk.DeleteFile(StateJournal.Path);
-        var refusal = Assert.Throws<StateJournalCorruptException>(() => Open(disk, new ManualFlushScheduler()));
-        Assert.Contains("missing", refusal.Message, StringComparison.Ordinal);
+        var rejection = Assert.Throws<StateJournalCorruptException>(() => Open(disk, new ManualFlushScheduler()));
+        Assert.Contains("missing", rejection.Message, StringComparison.Ordinal);
         Assert.False(disk.FileExists(StateJournal.Path));
     }
 
@@ -146,9 +146,9 @@ public sealed class StateJournalTests
         {
             for (var bit = 0; bit < 8; bit++)
             {
-                var damaged = disk.Clone();
-                damaged.FlipBit(StateJournal.Path, position, bit);
-                Assert.Throws<StateJournalCorruptException>(() => Open(damaged, scheduler));
+                var corrupt = disk.Clone();
+                corrupt.FlipBit(StateJournal.Path, position, bit);
+                Assert.Throws<StateJournalCorruptException>(() => Open(corrupt, scheduler));
             }
         }
     }
@@ -168,9 +168,9 @@ public sealed class StateJournalTests
 
         for (var sector = 0; sector < 5; sector++)
         {
-            var damaged = disk.Clone();
-            damaged.ZeroSector(StateJournal.Path, sector);
-            Assert.Throws<StateJournalCorruptException>(() => Open(damaged, scheduler));
+            var corrupt = disk.Clone();
+            corrupt.ZeroSector(StateJournal.Path, sector);
+            Assert.Throws<StateJournalCorruptException>(() => Open(corrupt, scheduler));
         }
     }
 
@@ -447,7 +447,7 @@ public sealed class StateJournalTests
     }
 
     [Fact]
-    public void A_rewritten_journal_that_has_lost_some_of_its_records_is_damaged()
+    public void A_rewritten_journal_that_has_lost_some_of_its_records_is_corrupt()
     {
         var disk = NewDisk();
         var scheduler = new ManualFlushScheduler();

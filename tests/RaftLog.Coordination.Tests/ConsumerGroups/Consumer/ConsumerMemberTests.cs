@@ -1,14 +1,14 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerBenchExtensions;
+using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessExtensions;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
 /// <summary>Who may take part in a consumer group, under which name, and what it may do.</summary>
 public sealed class ConsumerMemberTests
 {
-    private readonly GroupBench _bench = new() { Topics = TestTopics.View(("t", 4)) };
+    private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
 
     public static TheoryData<string, Action<ConsumerGroupHeartbeatRequest>, ErrorCode> WrongRequests => new()
     {
@@ -30,7 +30,7 @@ public sealed class ConsumerMemberTests
 
     [Theory]
     [MemberData(nameof(WrongRequests))]
-    public void What_is_wrong_is_refused_and_leaves_nothing_behind(string what, Action<ConsumerGroupHeartbeatRequest> spoil, ErrorCode expected)
+    public void Invalid_input_is_rejected_without_side_effects(string what, Action<ConsumerGroupHeartbeatRequest> spoil, ErrorCode expected)
     {
         var request = JoinOf("a");
         spoil(request);
@@ -63,7 +63,7 @@ public sealed class ConsumerMemberTests
     [Fact]
     public void A_full_group_takes_nobody_else()
     {
-        var bench = new GroupBench(new CoordinatorSettings { Consumer = new ConsumerGroupSettings { MembersMax = 1 } }) { Topics = TestTopics.View(("t", 4)) };
+        var bench = new GroupHarness(new CoordinatorSettings { Consumer = new ConsumerGroupSettings { MembersMax = 1 } }) { Topics = TestTopics.View(("t", 4)) };
         bench.JoinConsumer("a");
 
         Assert.Equal(ErrorCode.GroupMaxSizeReached, bench.Ask(JoinOf("b")).ErrorCode);
@@ -111,7 +111,7 @@ public sealed class ConsumerMemberTests
     }
 
     [Fact]
-    public void A_static_member_that_leaves_for_good_is_gone()
+    public void A_static_member_that_leaves_permanently_is_gone()
     {
         _bench.TwoShare(instanceOfSecond: "i");
 
@@ -160,7 +160,7 @@ public sealed class ConsumerMemberTests
     public void Offsets_are_read_by_members_at_their_epoch_and_by_who_is_none(string? memberId, int epoch, ErrorCode expected)
     {
         _bench.TwoShare();
-        var request = new OffsetFetchRequest.Group { GroupId = GroupBench.Group, MemberId = memberId, MemberEpoch = epoch, Topics = null };
+        var request = new OffsetFetchRequest.Group { GroupId = GroupHarness.Group, MemberId = memberId, MemberEpoch = epoch, Topics = null };
 
         var response = _bench.Ask(caller => _bench.Machine.DecideOffsetFetch(caller, request, false)).Is<OffsetFetchResponse.Group>();
 
@@ -182,13 +182,13 @@ public sealed class ConsumerMemberTests
         Assert.Equal(ErrorCode.None, _bench.Delete());
 
         Assert.Equal(0, _bench.Machine.GroupsCount);
-        Assert.Empty(GroupBench.StoredBytes(_bench.Load()));
+        Assert.Empty(GroupHarness.StoredBytes(_bench.Load()));
     }
 
     [Fact]
     public void Offsets_of_topics_nobody_reads_expire_and_an_empty_group_goes_with_them()
     {
-        var bench = new GroupBench(new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 });
+        var bench = new GroupHarness(new CoordinatorSettings { OffsetsRetentionMs = 60_000, RetentionCheckMs = 10_000 });
         bench.TwoShare();
         bench.Commit(7, "a", 2, version: 9);
         bench.Commit(8, "a", 2, version: 9, topic: "other");

@@ -3,14 +3,14 @@ using RaftLog.Coordination.ConsumerGroups.Classic;
 using RaftLog.Coordination.ConsumerGroups.Consumer;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerBenchExtensions;
+using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessExtensions;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
 /// <summary>Groups that change their protocol while they are read by members of both.</summary>
 public sealed class MigrationTests
 {
-    private readonly GroupBench _bench = new() { Topics = TestTopics.View(("t", 4)) };
+    private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
 
     [Fact]
     public void A_classic_group_becomes_a_consumer_group_when_such_a_member_joins()
@@ -104,7 +104,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void A_group_goes_back_when_its_last_new_member_is_not_heard_from()
+    public void A_group_reverts_when_its_last_new_member_misses_heartbeats()
     {
         var members = ClassicGroup(_bench);
         _bench.JoinConsumer("new");
@@ -113,7 +113,7 @@ public sealed class MigrationTests
         for (var i = 0; i < 6; i++)
         {
             _bench.Advance(8000);
-            if (_bench.Machine.Find(GroupBench.Group) is not ConsumerGroup) break;
+            if (_bench.Machine.Find(GroupHarness.Group) is not ConsumerGroup) break;
             foreach (var member in members) _bench.Heartbeat(member, epoch);
         }
 
@@ -266,12 +266,12 @@ public sealed class MigrationTests
     public void The_policy_decides_which_way_groups_go()
     {
         var settings = new CoordinatorSettings { Consumer = new ConsumerGroupSettings { IsUpgradeEnabled = false, IsDowngradeEnabled = false } };
-        var bench = new GroupBench(settings) { Topics = TestTopics.View(("t", 4)) };
+        var bench = new GroupHarness(settings) { Topics = TestTopics.View(("t", 4)) };
         ClassicGroup(bench);
 
         Assert.Equal(ErrorCode.GroupIdNotFound, bench.Ask(JoinOf("new")).ErrorCode);
 
-        bench = new GroupBench(settings) { Topics = TestTopics.View(("t", 4)) };
+        bench = new GroupHarness(settings) { Topics = TestTopics.View(("t", 4)) };
         bench.JoinConsumer("new");
         var (member, join) = bench.JoinTwice();
         Assert.Equal(ErrorCode.None, join.Join.ErrorCode);
@@ -289,7 +289,7 @@ public sealed class MigrationTests
         Assert.Equal(ErrorCode.GroupIdNotFound, _bench.Ask(JoinOf("new")).ErrorCode);
         Assert.Equal(ClassicGroupState.Stable, _bench.State);
 
-        var connect = new GroupBench();
+        var connect = new GroupHarness();
         connect.Join(type: "connect", version: 3);
         Assert.Equal(ErrorCode.GroupIdNotFound, connect.Ask(JoinOf("new")).ErrorCode);
     }
@@ -303,7 +303,7 @@ public sealed class MigrationTests
         _bench.Advance(10_000);
         var request = new SyncGroupRequest
         {
-            GroupId = GroupBench.Group,
+            GroupId = GroupHarness.Group,
             MemberId = member,
             GenerationId = join.Join.GenerationId,
             ProtocolType = "consumer",
@@ -316,7 +316,7 @@ public sealed class MigrationTests
     }
 
     [Fact]
-    public void Members_that_wait_in_a_classic_group_are_told_to_join_again()
+    public void Waiting_members_of_a_classic_group_are_asked_to_rejoin()
     {
         var waiting = _bench.JoinTwice();
 
@@ -327,14 +327,14 @@ public sealed class MigrationTests
     }
 
     /// <summary>A stable classic group of two, each with two partitions of <c>t</c>.</summary>
-    private static string[] ClassicGroup(GroupBench bench)
+    private static string[] ClassicGroup(GroupHarness bench)
     {
-        (string MemberId, Asked Join)[] joins = [bench.JoinTwice(), bench.JoinTwice()];
+        (string MemberId, RecordedRequest Join)[] joins = [bench.JoinTwice(), bench.JoinTwice()];
         bench.Advance(bench.Settings.InitialRebalanceDelayMs * 3L);
         var generation = joins[0].Join.Join.GenerationId;
         var request = new SyncGroupRequest
         {
-            GroupId = GroupBench.Group,
+            GroupId = GroupHarness.Group,
             MemberId = joins[0].MemberId,
             GenerationId = generation,
             ProtocolType = "consumer",
@@ -356,14 +356,14 @@ public sealed class MigrationTests
 
     private SyncGroupResponse Sync(string memberId, int generation)
     {
-        var request = new SyncGroupRequest { GroupId = GroupBench.Group, MemberId = memberId, GenerationId = generation, ProtocolType = "consumer", ProtocolName = "range" };
+        var request = new SyncGroupRequest { GroupId = GroupHarness.Group, MemberId = memberId, GenerationId = generation, ProtocolType = "consumer", ProtocolName = "range" };
         return _bench.Ask(caller => _bench.Machine.DecideSync(caller, request, _bench.Now), 5).Sync;
     }
 
     private JoinGroupResponse JoinHolding(string memberId, PartitionSet held)
     {
-        var request = GroupBench.JoinRequest(memberId);
-        request.Protocols[0].Metadata = GroupBench.Subscription(1, ["t"], held.ByTopic().SelectMany(static row => row.Partitions));
+        var request = GroupHarness.JoinRequest(memberId);
+        request.Protocols[0].Metadata = GroupHarness.Subscription(1, ["t"], held.ByTopic().SelectMany(static row => row.Partitions));
         var join = _bench.Join(request).Join;
         Assert.Equal(ErrorCode.None, join.ErrorCode);
         return join;

@@ -1,14 +1,14 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Protocol;
 using RaftLog.Protocol.Messages;
-using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerBenchExtensions;
+using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessExtensions;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
 /// <summary>KIP-848: how members come to their partitions, and when others may have them.</summary>
 public sealed class ReconciliationTests
 {
-    private readonly GroupBench _bench = new() { Topics = TestTopics.View(("t", 4)) };
+    private readonly GroupHarness _bench = new() { Topics = TestTopics.View(("t", 4)) };
 
     [Fact]
     public void The_first_member_gets_everything_at_once()
@@ -61,13 +61,13 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void A_heartbeat_that_says_nothing_new_writes_nothing_and_is_answered_at_once()
+    public void A_heartbeat_that_says_nothing_new_writes_nothing_and_gets_a_response_at_once()
     {
         _bench.TwoShare();
         var records = _bench.Log.Count;
 
         var decision = _bench.Machine.DecideConsumerHeartbeat(
-            new GroupCaller(new Asked(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), lookup: null, _bench.Now);
+            new GroupCaller(new RecordedRequest(), 1, "client", "/10.0.0.7"), BeatOf("a", 2), lookup: null, _bench.Now);
 
         Assert.True(decision.RespondsImmediately);
         Assert.Equal((0, records), (decision.Records.Count, _bench.Log.Count));
@@ -148,7 +148,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public void The_previous_epoch_is_accepted_when_the_answer_got_lost_and_the_assignment_is_told_again()
+    public void The_previous_epoch_is_accepted_after_a_lost_response_and_the_assignment_is_resent()
     {
         var all = _bench.JoinConsumer("a").Assigned()!;
         _bench.JoinConsumer("b");

@@ -1,14 +1,14 @@
 using RaftLog.Coordination.ConsumerGroups;
 using RaftLog.Coordination.ConsumerGroups.Records;
 using RaftLog.Protocol;
-using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerBenchExtensions;
+using static RaftLog.Coordination.Tests.ConsumerGroups.Consumer.ConsumerHarnessExtensions;
 
 namespace RaftLog.Coordination.Tests.ConsumerGroups.Consumer;
 
 /// <summary>Topics that come, grow and go while a consumer group reads them.</summary>
 public sealed class SubscribedTopicsTests
 {
-    private readonly GroupBench _bench = new();
+    private readonly GroupHarness _bench = new();
 
     [Fact]
     public void New_partitions_are_assigned()

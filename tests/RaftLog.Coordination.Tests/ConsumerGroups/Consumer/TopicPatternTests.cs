@@ -72,7 +72,7 @@ public sealed class TopicPatternTests
     [InlineData("a{1001}")]
     [InlineData("(a{100}){100}")]
     [InlineData("((a{10}b){10}c){11}")]
-    public void What_RE2_has_not_is_refused(string text) => Assert.NotNull(ProblemOf(text));
+    public void Syntax_that_RE2_lacks_is_rejected(string text) => Assert.NotNull(ProblemOf(text));
 
     [Fact]
     public void An_expression_that_would_backtrack_for_ever_does_not() => Assert.Null(PatternResult.Of("(a+)+b", [new string('a', 249)], stepsMax: 2500).Problem);

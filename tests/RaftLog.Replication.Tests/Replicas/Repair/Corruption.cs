@@ -47,7 +47,7 @@ internal static class Corruption
     internal static void Scrub(TestNode node)
     {
         var replica = node.Partition().Replica;
-        foreach (var damage in Find(replica.Store)) replica.ReportCorruption(damage);
+        foreach (var corruption in Find(replica.Store)) replica.ReportCorruption(corruption);
     }
 
     /// <summary>The corrupt ranges in a log's files, whatever its cache holds.</summary>

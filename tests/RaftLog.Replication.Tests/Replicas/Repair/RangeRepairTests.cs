@@ -17,7 +17,7 @@ public sealed class RangeRepairTests : IDisposable
 {
     private const int Batches = 80;
 
-    private readonly TestCluster _cluster = new(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
+    private readonly ReplicationTestCluster _cluster = new(options: new ReplicationOptions { MaintenanceInterval = TimeSpan.FromSeconds(1) });
 
     public void Dispose() => _cluster.Dispose();
 

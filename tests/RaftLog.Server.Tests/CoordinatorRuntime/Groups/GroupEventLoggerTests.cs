@@ -25,7 +25,7 @@ public sealed class GroupEventLoggerTests : IDisposable
         await using (var broker = await BrokerServer.StartAsync(options, dependencies, TestContext.Current.CancellationToken))
         {
             using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "readers" }, 3);
+            await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "readers" }, 3);
             foreach (var epoch in (int[])[0, -1])
             {
                 var request = new ConsumerGroupHeartbeatRequest
@@ -37,8 +37,8 @@ public sealed class GroupEventLoggerTests : IDisposable
                     SubscribedTopicNames = ["orders"],
                     TopicPartitions = [],
                 };
-                var answer = await client.AskAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, 1);
-                Assert.Equal(ErrorCode.None, answer.ErrorCode);
+                var response = await client.RoundTripAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, 1);
+                Assert.Equal(ErrorCode.None, response.ErrorCode);
             }
         }
 
@@ -106,7 +106,7 @@ public sealed class GroupEventLoggerTests : IDisposable
         foreach (var reason in Enum.GetValues<GroupRebalanceReason>())
         {
             log.RebalanceStarted("readers", reason);
-            Assert.False(_log.Says(reason.ToString()), $"{reason} is no word of users.");
+            Assert.False(_log.HasMessage(reason.ToString()), $"{reason} is no word of users.");
         }
     }
 }

@@ -34,7 +34,7 @@ public sealed class GroupShardTests
     }
 
     [Fact]
-    public async Task Who_asks_while_the_state_is_read_is_told_so_and_the_load_misses_nothing()
+    public async Task Requests_during_loading_get_load_in_progress_and_the_load_misses_nothing()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -45,7 +45,7 @@ public sealed class GroupShardTests
 
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
-        work.LetGo();
+        work.Release();
         Assert.Equal(50, PositionIn(await AskAsync(next)));
     }
 
@@ -62,13 +62,13 @@ public sealed class GroupShardTests
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, (await AskAsync(next)).ErrorCode);
 
         broker.RefusesBlockingWork = true;
-        work.LetGo();
+        work.Release();
 
         Assert.Equal(5, PositionIn(await AskAsync(next)));
     }
 
     [Fact]
-    public async Task Who_looks_for_many_coordinators_waits_for_all_their_loads_together_and_a_second_at_most()
+    public async Task A_batched_coordinator_lookup_waits_at_most_one_second_for_all_loads()
     {
         await using var broker = await StartAsync(offsetsPartitions: 4);
         using var client = await broker.ConnectAsync();
@@ -88,7 +88,7 @@ public sealed class GroupShardTests
     }
 
     [Fact]
-    public async Task A_coordinator_that_ends_leaves_nobody_without_an_answer()
+    public async Task A_stopping_coordinator_completes_all_pending_requests()
     {
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
@@ -97,8 +97,8 @@ public sealed class GroupShardTests
 
         broker.Groups.Dispose();
 
-        var answers = await Task.WhenAll(asked);
-        Assert.All(answers, static answer => Assert.True(answer.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator));
+        var responses = await Task.WhenAll(asked);
+        Assert.All(responses, static response => Assert.True(response.ErrorCode is ErrorCode.None or ErrorCode.NotCoordinator));
         Assert.Equal(ErrorCode.NotCoordinator, (await AskAsync(broker.Groups)).ErrorCode);
     }
 
@@ -116,7 +116,7 @@ public sealed class GroupShardTests
         await CommitAsync(client, 3, "early");
         await CommitAsync(client, 4, "deleted");
         await CommitManyAsync(client, rows: 400, position: 1, metadataLength: 4000);
-        await client.AskAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["deleted"] }, 2);
+        await client.RoundTripAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = ["deleted"] }, 2);
         var tombstonesEnd = partition.Status.HighWatermark;
         await CommitManyAsync(client, rows: 150, position: 2, metadataLength: 4000);
         broker.Groups.Dispose();
@@ -131,7 +131,7 @@ public sealed class GroupShardTests
             broker.Host.Cleaner.CheckNow();
             return (tombstonesGo ? partition.CompactionProgress.Horizon : partition.CompactionProgress.End) >= tombstonesEnd;
         });
-        work.LetGo();
+        work.Release();
 
         await Waiting.UntilAsync(async () => (await AskAsync(next)).ErrorCode == ErrorCode.None);
         Assert.Equal((2, 3), (PositionIn(await AskAsync(next)), PositionIn(await AskAsync(next, "early"))));
@@ -159,34 +159,34 @@ public sealed class GroupShardTests
         });
         broker.Cluster.CreateOn("orders", [1]);
         using var client = await broker.ConnectAsync();
-        await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
+        await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [Group] }, 4);
         return broker;
     }
 
     private static async Task CommitAsync(RawClient client, long position, string group = Group)
     {
-        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+        var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
             new OffsetCommitRequest
             {
                 GroupId = group,
                 GenerationIdOrMemberEpoch = -1,
                 Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = position }] }],
             }, 8);
-        Assert.Equal(ErrorCode.None, answer.Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, response.Topics[0].Partitions[0].ErrorCode);
     }
 
     /// <summary>Commits the same offset again and again, in one request.</summary>
     private static async Task CommitManyAsync(RawClient client, int rows, long position, int metadataLength = 0)
     {
         var row = new OffsetCommitRequest.Partition { PartitionIndex = 0, CommittedOffset = position, CommittedMetadata = new string('m', metadataLength) };
-        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(
+        var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(
             new OffsetCommitRequest
             {
                 GroupId = Group,
                 GenerationIdOrMemberEpoch = -1,
                 Topics = [new() { Name = "orders", Partitions = [.. Enumerable.Repeat(row, rows)] }],
             }, 8);
-        Assert.All(answer.Topics[0].Partitions, static answered => Assert.Equal(ErrorCode.None, answered.ErrorCode));
+        Assert.All(response.Topics[0].Partitions, static answered => Assert.Equal(ErrorCode.None, answered.ErrorCode));
     }
 
     private static long PositionIn(OffsetFetchResponse.Group group)
@@ -234,7 +234,7 @@ public sealed class GroupShardTests
         }
 
         /// <summary>Runs what was held to its end, here.</summary>
-        internal void LetGo()
+        internal void Release()
         {
             lock (_held) _isHolding = false;
             foreach (var work in _held) work.Execute();

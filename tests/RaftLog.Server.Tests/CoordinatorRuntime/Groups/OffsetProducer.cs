@@ -21,7 +21,7 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
     internal static async Task<OffsetProducer> StartAsync(TransactionCluster cluster)
     {
         await cluster.CreateAsync(Topic, 1);
-        await cluster.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
+        await cluster.RoundTripAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
         return new OffsetProducer(cluster);
     }
 
@@ -48,15 +48,15 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
     {
         var request = Request(Id, Identity, Group, Topic, position);
         alter?.Invoke(request);
-        var answer = await cluster.AskAsync<TxnOffsetCommitResponse>(request, Version, static answer => !answer.Topics[^1].Partitions[0].ErrorCode.IsRetriable());
-        return [.. answer.Topics.SelectMany(static topic => topic.Partitions, static (_, row) => row.ErrorCode)];
+        var response = await cluster.RoundTripAsync<TxnOffsetCommitResponse>(request, Version, static response => !response.Topics[^1].Partitions[0].ErrorCode.IsRetriable());
+        return [.. response.Topics.SelectMany(static topic => topic.Partitions, static (_, row) => row.ErrorCode)];
     }
 
     internal async Task EndAsync(bool commits)
     {
-        var answer = await cluster.AskAsync<EndTxnResponse>(TransactionRequests.End(Id, Identity, commits), Version);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
-        if (Version >= 5) Identity = new(answer.ProducerId, answer.ProducerEpoch);
+        var response = await cluster.RoundTripAsync<EndTxnResponse>(TransactionRequests.End(Id, Identity, commits), Version);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
+        if (Version >= 5) Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
     /// <summary>Commits without a transaction, in as many records of 4 kB as asked; succeeds.</summary>
@@ -71,11 +71,11 @@ internal sealed class OffsetProducer(TransactionCluster cluster)
     internal async Task<long> StablePositionAsync(string group = Group) => (await FetchAsync(group, isFinal: null)).CommittedOffset;
 
     internal async Task<bool> IsUnstableAsync() =>
-        (await FetchAsync(Group, static answer => answer.ErrorCode == ErrorCode.None)).ErrorCode == ErrorCode.UnstableOffsetCommit;
+        (await FetchAsync(Group, static response => response.ErrorCode == ErrorCode.None)).ErrorCode == ErrorCode.UnstableOffsetCommit;
 
     private async Task<OffsetFetchResponse.Partition> FetchAsync(string group, Func<OffsetFetchResponse, bool>? isFinal)
     {
         var request = new OffsetFetchRequest { GroupId = group, RequireStable = true, Topics = [new() { Name = Topic, PartitionIndexes = [0] }] };
-        return (await cluster.AskAsync(request, 7, isFinal)).Topics[0].Partitions[0];
+        return (await cluster.RoundTripAsync(request, 7, isFinal)).Topics[0].Partitions[0];
     }
 }

@@ -15,7 +15,7 @@ public sealed class OffsetTransactionsTests : IDisposable
     private const long Producer = 7;
     private const long Unstable = -1;
 
-    private readonly ShardBench _bench = new();
+    private readonly ShardHarness _bench = new();
     private readonly Queue<TaskCompletionSource<ErrorCode>> _questions = new();
 
     public OffsetTransactionsTests()

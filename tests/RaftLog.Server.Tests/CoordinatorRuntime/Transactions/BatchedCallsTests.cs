@@ -35,7 +35,7 @@ public sealed class BatchedCallsTests
         static row => row with { Partitions = Partitions });
 
     [Fact]
-    public async Task Rows_beyond_the_calls_under_way_share_one_and_each_gets_its_own_answer()
+    public async Task Rows_beyond_the_calls_in_flight_share_one_and_each_gets_its_own_response()
     {
         var gate = new TaskCompletionSource();
         var calls = Connect<JoinRow>(async row =>
@@ -52,7 +52,7 @@ public sealed class BatchedCallsTests
     }
 
     [Fact]
-    public async Task A_row_that_does_not_end_is_answered_in_time()
+    public async Task A_row_that_never_completes_times_out()
     {
         var asked = Connect<JoinRow>(static _ => new TaskCompletionSource<ErrorCode>().Task).SubmitAsync(Other, Join(1));
 

@@ -23,9 +23,9 @@ internal sealed class RawProducer(TransactionCluster cluster, string id, bool is
 
     internal async Task InitAsync(int timeoutMs = TransactionRequests.LongMs)
     {
-        var answer = await cluster.AskAsync<InitProducerIdResponse>(TransactionRequests.Init(id, Identity, timeoutMs), 5);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
-        Identity = new(answer.ProducerId, answer.ProducerEpoch);
+        var response = await cluster.RoundTripAsync<InitProducerIdResponse>(TransactionRequests.Init(id, Identity, timeoutMs), 5);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
+        Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
     internal async Task AddAsync(string topic) =>
@@ -47,15 +47,15 @@ internal sealed class RawProducer(TransactionCluster cluster, string id, bool is
 
     internal async Task EndAsync(bool commits)
     {
-        var answer = await cluster.AskAsync<EndTxnResponse>(TransactionRequests.End(id, Identity, commits), isV2 ? (short)5 : (short)4);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
-        if (isV2) Identity = new(answer.ProducerId, answer.ProducerEpoch);
+        var response = await cluster.RoundTripAsync<EndTxnResponse>(TransactionRequests.End(id, Identity, commits), isV2 ? (short)5 : (short)4);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
+        if (isV2) Identity = new(response.ProducerId, response.ProducerEpoch);
     }
 
     /// <summary>How the coordinator describes the transaction, once it has this status.</summary>
     internal async Task<DescribeTransactionsResponse.TransactionStateRow> UntilAsync(TransactionStatus status)
     {
         var request = new DescribeTransactionsRequest { TransactionalIds = [id] };
-        return (await cluster.AskAsync<DescribeTransactionsResponse>(request, 0, answer => answer.TransactionStates[0].TransactionState == $"{status}")).TransactionStates[0];
+        return (await cluster.RoundTripAsync<DescribeTransactionsResponse>(request, 0, response => response.TransactionStates[0].TransactionState == $"{status}")).TransactionStates[0];
     }
 }

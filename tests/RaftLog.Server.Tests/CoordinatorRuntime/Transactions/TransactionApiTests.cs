@@ -86,10 +86,10 @@ public sealed class TransactionApiTests : IAsyncLifetime
     {
         var producer = await RawProducer.StartAsync(_cluster, isV2: false);
 
-        var answer = await _cluster.AskAsync<AddPartitionsToTxnResponse>(Add(producer.Id, producer.Identity, "a", "nowhere", TopicNames.TransactionState), 3);
+        var response = await _cluster.RoundTripAsync<AddPartitionsToTxnResponse>(Add(producer.Id, producer.Identity, "a", "nowhere", TopicNames.TransactionState), 3);
 
         Assert.Equal(
-            [ErrorCode.OperationNotAttempted, ErrorCode.UnknownTopicOrPartition, ErrorCode.TopicAuthorizationFailed], Answers.CodesIn(answer.ResultsByTopicV3AndBelow));
+            [ErrorCode.OperationNotAttempted, ErrorCode.UnknownTopicOrPartition, ErrorCode.TopicAuthorizationFailed], ResponseInspector.CodesIn(response.ResultsByTopicV3AndBelow));
         Assert.Empty((await producer.UntilAsync(TransactionStatus.Empty)).Topics);
     }
 
@@ -102,7 +102,7 @@ public sealed class TransactionApiTests : IAsyncLifetime
         await producer.UntilAsync(TransactionStatus.CompleteAbort);
 
         Assert.Equal(ErrorCode.InvalidProducerEpoch, await producer.TryProduceAsync("a", "late", 11));
-        Assert.True(_cluster.Nodes.Log.Says("Aborting the transaction of tx: it timed out after 1 ms"));
+        Assert.True(_cluster.Nodes.Log.HasMessage("Aborting the transaction of tx: it timed out after 1 ms"));
         Assert.Equal(ErrorCode.InvalidTransactionTimeout, await _cluster.ErrorAsync<InitProducerIdResponse>(Init(producer.Id, producer.Identity, LongMs + 1), 5));
         await producer.InitAsync();
         await producer.SendAsync("a", "again");
@@ -169,12 +169,12 @@ public sealed class TransactionApiTests : IAsyncLifetime
         Assert.Equal(ErrorCode.None, await _cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(producer.Identity, "a"), 2));
 
         Assert.Equal("(1)", await _cluster.SettledAsync("a"));
-        Assert.True(_cluster.Nodes.Log.Says($"WriteTxnMarkers partition a-0 (abort the transaction of producer {producer.Identity.Id}): None"));
+        Assert.True(_cluster.Nodes.Log.HasMessage($"WriteTxnMarkers partition a-0 (abort the transaction of producer {producer.Identity.Id}): None"));
     }
 
     private async Task<string> ListAsync(ListTransactionsRequest request)
     {
-        var answer = await _cluster.AskAsync<ListTransactionsResponse>(request, 2);
-        return Answers.ErrorsIn(answer) + string.Join(' ', answer.TransactionStates.Select(static row => row.TransactionalId).Order().Concat(answer.UnknownStateFilters));
+        var response = await _cluster.RoundTripAsync<ListTransactionsResponse>(request, 2);
+        return ResponseInspector.ErrorsIn(response) + string.Join(' ', response.TransactionStates.Select(static row => row.TransactionalId).Order().Concat(response.UnknownStateFilters));
     }
 }

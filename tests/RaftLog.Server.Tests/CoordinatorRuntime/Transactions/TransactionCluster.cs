@@ -20,7 +20,7 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
         return cluster;
     }
 
-    internal static ErrorCode ErrorIn(IWireMessage answer) => Answers.CodesIn(answer).FirstOrDefault(static error => error != ErrorCode.None);
+    internal static ErrorCode ErrorIn(IWireMessage response) => ResponseInspector.CodesIn(response).FirstOrDefault(static error => error != ErrorCode.None);
 
     internal Task StartBrokerAsync(int id) => nodes.StartAsync(id, static options =>
     {
@@ -28,20 +28,20 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
         options.Groups[BrokerConfigs.OffsetsTopicNumPartitions] = "1";
         options.Transactions[BrokerConfigs.TransactionStateLogNumPartitions] = "1";
         options.Transactions[BrokerConfigs.TransactionMaxTimeoutMs] = $"{TransactionRequests.LongMs}";
-    }).WaitAsync(TestCluster.Patience);
+    }).WaitAsync(TestCluster.WaitTimeout);
 
     /// <summary>Creates a topic of one partition on these brokers.</summary>
     internal async Task CreateAsync(string topic, params int[] brokers)
     {
         var request = AdminRequests.Create(
             new CreateTopicsRequest.CreatableTopic { Name = topic, NumPartitions = -1, ReplicationFactor = -1, Assignments = [new() { BrokerIds = [.. brokers] }] });
-        await AskAsync<CreateTopicsResponse>(request, 7, static answer => ErrorIn(answer) is ErrorCode.None or ErrorCode.TopicAlreadyExists);
+        await RoundTripAsync<CreateTopicsResponse>(request, 7, static response => ErrorIn(response) is ErrorCode.None or ErrorCode.TopicAlreadyExists);
     }
 
     /// <summary>The broker that coordinates, or did a moment ago.</summary>
-    internal async Task<int> CoordinatorAsync() => (await AskAsync<FindCoordinatorResponse>(TransactionRequests.Find("any"), 4)).Coordinators[0].NodeId;
+    internal async Task<int> CoordinatorAsync() => (await RoundTripAsync<FindCoordinatorResponse>(TransactionRequests.Find("any"), 4)).Coordinators[0].NodeId;
 
-    internal async Task<TResponse> AskAsync<TResponse>(IWireMessage request, short version, Func<TResponse, bool>? isFinal = null)
+    internal async Task<TResponse> RoundTripAsync<TResponse>(IWireMessage request, short version, Func<TResponse, bool>? isFinal = null)
         where TResponse : class, IKafkaMessage<TResponse>
     {
         var clock = Stopwatch.StartNew();
@@ -51,9 +51,9 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
             foreach (var broker in nodes.Brokers)
             {
                 using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-                var answer = (TResponse)await client.AskAsync(TResponse.Api, request, version);
-                if (isFinal?.Invoke(answer) ?? !ErrorIn(answer).IsRetriable()) return answer;
-                Assert.True(clock.Elapsed < TestCluster.Patience, $"No final answer to {TResponse.Api}; the last was {ErrorIn(answer)}.");
+                var response = (TResponse)await client.RoundTripAsync(TResponse.Api, request, version);
+                if (isFinal?.Invoke(response) ?? !ErrorIn(response).IsRetriable()) return response;
+                Assert.True(clock.Elapsed < TestCluster.WaitTimeout, $"No final answer to {TResponse.Api}; the last was {ErrorIn(response)}.");
             }
 
             await timer.WaitForNextTickAsync();
@@ -61,14 +61,14 @@ internal sealed class TransactionCluster(TestCluster nodes) : IAsyncDisposable
     }
 
     internal async Task<ErrorCode> ErrorAsync<TResponse>(IWireMessage request, short version) where TResponse : class, IKafkaMessage<TResponse> =>
-        ErrorIn(await AskAsync<TResponse>(request, version));
+        ErrorIn(await RoundTripAsync<TResponse>(request, version));
 
     /// <summary>The values of a topic once no transaction is open in it; those that began an aborted transaction are in brackets.</summary>
     internal async Task<string> SettledAsync(string topic)
     {
         var request = Batches.Fetch(topic, 0, 0);
         request.IsolationLevel = 1;
-        var read = (await AskAsync<FetchResponse>(request, 10, static answer => answer.Only() is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 } row && row.LastStableOffset == row.HighWatermark)).Only();
+        var read = (await RoundTripAsync<FetchResponse>(request, 10, static response => response.Only() is { ErrorCode: ErrorCode.None, HighWatermark: >= 0 } row && row.LastStableOffset == row.HighWatermark)).Only();
         var values = read.Values().Select((value, offset) => read.AbortedTransactions?.Exists(aborted => aborted.FirstOffset == offset) == true ? $"({value})" : value);
 
         // A marker's value begins with its version, 0.

@@ -51,11 +51,11 @@ public sealed class TransactionFailoverTests
         using var client = await RawClient.ConnectAsync(cluster.Nodes[coordinator].KafkaEndpoints[0]);
 
         cluster.Nodes.Network.Isolate(coordinator, After(coordinator), After(After(coordinator)));
-        var refused = await client.AskAsync<EndTxnRequest, EndTxnResponse>(End(producer.Id, producer.Identity, commits: true), 5);
+        var rejected = await client.RoundTripAsync<EndTxnRequest, EndTxnResponse>(End(producer.Id, producer.Identity, commits: true), 5);
         await producer.EndAsync(commits: false);
         cluster.Nodes.Network.Heal();
 
-        Assert.True(refused.ErrorCode.IsRetriable());
+        Assert.True(rejected.ErrorCode.IsRetriable());
         Assert.Equal("(1)", await cluster.SettledAsync("beside"));
     }
 
@@ -88,7 +88,7 @@ public sealed class TransactionFailoverTests
         Assert.Equal(Refused, await cluster.ErrorAsync<InitProducerIdResponse>(Init("tx"), 4));
         Assert.Equal(Refused, await cluster.ErrorAsync<ProduceResponse>(Produce("tx", new(1, 0), "t", 0, "x"), 12));
         Assert.Equal(ErrorCode.UnsupportedForMessageFormat, await cluster.ErrorAsync<WriteTxnMarkersResponse>(Marker(new(1, 0), "t"), 1));
-        Assert.EndsWith("First upgrade or unregister these brokers: 3.", (await cluster.AskAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage, StringComparison.Ordinal);
+        Assert.EndsWith("First upgrade or unregister these brokers: 3.", (await cluster.RoundTripAsync<UpdateFeaturesResponse>(upgrade, 2)).ErrorMessage, StringComparison.Ordinal);
         Assert.False(cluster.Nodes.Image(1).TryGetTopic(TopicNames.TransactionState, out _));
 
         await RestartAsync(3);

@@ -28,9 +28,9 @@ public sealed class AuditTests
         using var client = await RawClient.ConnectAsync(cluster[other].KafkaEndpoints[0]);
         client.ClientId = "tool";
 
-        await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new() { Topics = [new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 3, Configs = [new() { Name = "retention.ms", Value = "7" }] }], TimeoutMs = 20_000 }, 7);
-        await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
 
         var lines = Audited(cluster.Log);
         Assert.Equal(2, lines.Count);
@@ -41,7 +41,7 @@ public sealed class AuditTests
     [Fact]
     public void Offsets_that_are_set_from_outside_are_noted_once_for_each_topic_group_and_outcome()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
 
         foreach (var (group, outcome) in ((string, ErrorCode)[])[("a", ErrorCode.NotCoordinator), ("a", ErrorCode.None), ("b", ErrorCode.None), ("a", ErrorCode.None)])
@@ -61,7 +61,7 @@ public sealed class AuditTests
     [Fact]
     public void Changes_that_their_client_did_not_wait_for_are_all_named()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var late = Enumerable.Range(0, 100).Select(static i => new DeleteTopicsResponse.DeletableTopicResult { Name = $"t{i}", ErrorCode = ErrorCode.RequestTimedOut });
 
         Answer(new AuditTrail(bench.Log, bench.Time), bench, new DeleteTopicsRequest(), new DeleteTopicsResponse { Responses = [.. late] });
@@ -78,7 +78,7 @@ public sealed class AuditTests
         await client.CreateTopicAsync("orders");
 
         List<DeleteTopicsRequest.DeleteTopicState> topics = [.. Enumerable.Range(0, 500).Select(static i => new DeleteTopicsRequest.DeleteTopicState { Name = $"nowhere-{i}" }), new() { Name = "orders" }];
-        await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = topics, TimeoutMs = 20_000 }, 6);
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = topics, TimeoutMs = 20_000 }, 6);
 
         var lines = Audited(log).Where(static line => line.Contains("DeleteTopics", StringComparison.Ordinal)).ToList();
         Assert.InRange(lines.Count, 10, 50);
@@ -95,7 +95,7 @@ public sealed class AuditTests
         await client.CreateTopicAsync("x");
         List<IncrementalAlterConfigsRequest.AlterableConfig> many = [.. Enumerable.Range(0, 10_000).Select(static i => new IncrementalAlterConfigsRequest.AlterableConfig { Name = $"invented-{i}", Value = "" })];
 
-        await client.AskAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+        await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
             new() { Resources = [new() { ResourceType = 2, ResourceName = "x", Configs = [new() { Name = "retention.ms", Value = "7" }] }, new() { ResourceType = 32, ResourceName = "x", Configs = many }] }, 1);
 
         Assert.Single(Audited(log), static line => line.Contains("IncrementalAlterConfigs topic x (set retention.ms): None", StringComparison.Ordinal));
@@ -103,9 +103,9 @@ public sealed class AuditTests
     }
 
     [Fact]
-    public void A_stranger_who_calls_itself_otherwise_each_time_is_noted_once_a_minute()
+    public void Failed_authentication_with_changing_client_ids_is_logged_once_a_minute()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
         for (var i = 0; i < 100; i++)
         {
@@ -120,7 +120,7 @@ public sealed class AuditTests
     [Fact]
     public void A_client_that_is_refused_again_and_again_is_noted_once_a_minute()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var audit = new AuditTrail(bench.Log, bench.Time);
         var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, name) => name != "mine" }, audit);
         var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { RequestApiKey = ApiKey.Fetch, ClientId = "poller" }, bench.Time);
@@ -138,7 +138,7 @@ public sealed class AuditTests
     [Fact]
     public void Many_denials_of_one_API_are_counted_and_hide_none_of_another()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var authorizer = new AuditingAuthorizer(new RecordingAuthorizer { Forbids = static (_, _) => true }, new AuditTrail(bench.Log, bench.Time));
 
         for (var i = 0; i < 25; i++) authorizer.Allows(ContextOf(ApiKey.Metadata), AclOperation.Describe, AclResource.Topic, $"topic-{i}");
@@ -155,39 +155,39 @@ public sealed class AuditTests
 
     /// <summary>Every request that changes a cluster, with secrets wherever a client may put one. They may be in no line, and in no answer.</summary>
     [Fact]
-    public async Task No_secret_is_in_the_log_an_answer_or_a_metric()
+    public async Task No_secret_is_in_the_log_a_response_or_a_metric()
     {
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.SaslPlaintext);
-        using (var stranger = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]))
+        using (var outsider = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]))
         {
-            await stranger.AskAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
-            var refused = await stranger.AskAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0{Secret}\0{Secret}") }, 2);
-            Assert.Equal(ErrorCode.SaslAuthenticationFailed, refused.ErrorCode);
-            AssertNoSecret(refused);
+            await outsider.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
+            var rejected = await outsider.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0{Secret}\0{Secret}") }, 2);
+            Assert.Equal(ErrorCode.SaslAuthenticationFailed, rejected.ErrorCode);
+            AssertNoSecret(rejected);
         }
 
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        await client.AskAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
-        await client.AskAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0admin\0{Secret}") }, 2);
+        await client.RoundTripAsync<SaslHandshakeRequest, SaslHandshakeResponse>(new() { Mechanism = "PLAIN" }, 1);
+        await client.RoundTripAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(new() { AuthBytes = Encoding.UTF8.GetBytes($"\0admin\0{Secret}") }, 2);
         var bytes = Encoding.UTF8.GetBytes(Secret);
         foreach (var (type, name) in ((sbyte, string)[])[(2, "t"), (4, ""), (4, "1"), (32, "g")])
         {
             foreach (var config in (string[])["sasl.jaas.config", "ssl.keystore.password", "listener.name.external.plain.sasl.jaas.config", "retention.ms", "invented"])
             {
-                AssertNoSecret(await client.AskAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+                AssertNoSecret(await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
                     new() { Resources = [new() { ResourceType = type, ResourceName = name, Configs = [new() { Name = config, Value = Secret }] }] }, 1), config == "retention.ms");
-                AssertNoSecret(await client.AskAsync<AlterConfigsRequest, AlterConfigsResponse>(
+                AssertNoSecret(await client.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(
                     new() { Resources = [new() { ResourceType = type, ResourceName = name, Configs = [new() { Name = config, Value = Secret }] }] }, 2), config == "retention.ms");
             }
         }
 
-        AssertNoSecret(await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        AssertNoSecret(await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new() { Topics = [new() { Name = "t", NumPartitions = 1, ReplicationFactor = 1, Configs = [new() { Name = "sasl.jaas.config", Value = Secret }] }], TimeoutMs = 9000 }, 7));
-        AssertNoSecret(await client.AskAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
+        AssertNoSecret(await client.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
             new() { Upsertions = [new() { Name = "bob", Mechanism = 1, Iterations = 4096, Salt = bytes, SaltedPassword = bytes }, new() { Name = "eve", Mechanism = 1, Iterations = 1, Salt = bytes, SaltedPassword = bytes }] }, 0));
-        AssertNoSecret(await client.AskAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = null }, 0));
-        AssertNoSecret(await client.AskAsync<DescribeConfigsRequest, DescribeConfigsResponse>(new() { Resources = [new() { ResourceType = 4, ResourceName = "1" }] }, 4));
+        AssertNoSecret(await client.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = null }, 0));
+        AssertNoSecret(await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(new() { Resources = [new() { ResourceType = 4, ResourceName = "1" }] }, 4));
 
         Assert.Contains(Audited(log), static line => line.Contains(": AlterUserScramCredentials user bob (set SCRAM-SHA-256): None", StringComparison.Ordinal));
         Assert.Contains(Audited(log), static line => line.Contains("User:admin at 127.0.0.1:", StringComparison.Ordinal) && line.Contains(": Login  (PLAIN): None", StringComparison.Ordinal));
@@ -206,7 +206,7 @@ public sealed class AuditTests
         foreach (var broker in cluster.Brokers)
         {
             using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = $"of-{broker.Member.Metadata.SelfId.Value}" }], TimeoutMs = 20_000 }, 6);
+            await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = $"of-{broker.Member.Metadata.SelfId.Value}" }], TimeoutMs = 20_000 }, 6);
         }
 
         await DeletionsAreInTheTopicAsync(cluster.Brokers, "of-1", "of-2", "of-3");
@@ -219,7 +219,7 @@ public sealed class AuditTests
         using var log = new RecordedLog();
         await using var broker = await StartAsync(log, ListenerSecurity.Plaintext, auditTopic: "audit");
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-        await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
+        await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new() { Topics = [new() { Name = "gone" }], TimeoutMs = 20_000 }, 6);
 
         await DeletionsAreInTheTopicAsync([broker], "gone");
     }
@@ -227,7 +227,7 @@ public sealed class AuditTests
     [Fact]
     public async Task Events_that_find_no_room_are_counted_and_the_log_says_so()
     {
-        using var bench = new LoginBench();
+        using var bench = new AuthenticationHarness();
         var dropped = 0;
         var metadata = new TestClusterMetadata(Guid.NewGuid(), Coordination.Configs.StaticConfigs.Empty, static (_, _) => { });
         var records = new InternalProducer(metadata, null!, null!, null!);
@@ -236,7 +236,7 @@ public sealed class AuditTests
         for (var i = 0; i < AuditTopic.EventsMax + 200; i++) topic.Add(new("User:a", bench.Client.Address, "external", "", "Login", "", "", ErrorCode.None));
 
         Assert.InRange(dropped, 100, 200);
-        Assert.True(bench.Log.Says("Audit queue full"));
+        Assert.True(bench.Log.HasMessage("Audit queue full"));
         await topic.DisposeAsync();
         Assert.Equal(AuditTopic.EventsMax + 200, dropped);
     }
@@ -248,8 +248,8 @@ public sealed class AuditTests
         foreach (var broker in brokers)
         {
             using var reader = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
-            var answer = await reader.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
-            text += Encoding.UTF8.GetString(answer.Only().Records.Bytes.Span);
+            var response = await reader.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("audit", 0, 0, maxWaitMs: 100), 11);
+            text += Encoding.UTF8.GetString(response.Only().Records.Bytes.Span);
         }
 
         return deleted.All(name => text.Contains($"\"action\":\"DeleteTopics\",\"resource\":\"topic {name}\"", StringComparison.Ordinal));
@@ -268,7 +268,7 @@ public sealed class AuditTests
         return BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = log }, TestContext.Current.CancellationToken);
     }
 
-    private static void Answer(AuditTrail audit, LoginBench bench, IWireMessage request, IWireMessage response)
+    private static void Answer(AuditTrail audit, AuthenticationHarness bench, IWireMessage request, IWireMessage response)
     {
         var context = new RequestContext(new LocalRequest(), bench.Client, new RequestHeader { ClientId = "tool" }, bench.Time);
         audit.AuditOnResponse(context, request);
@@ -277,12 +277,12 @@ public sealed class AuditTests
 
     private static List<string> Audited(RecordedLog log) => [.. log.Lines.Where(static line => line.StartsWith(AuditTrail.Category, StringComparison.Ordinal))];
 
-    /// <param name="answer">What a client was told.</param>
+    /// <param name="response">What a client was told.</param>
     /// <param name="isItsOwn">True where Kafka repeats a value that is no number to the one who sent it.</param>
-    private static void AssertNoSecret<T>(T answer, bool isItsOwn = false)
+    private static void AssertNoSecret<T>(T response, bool isItsOwn = false)
         where T : IWireMessage
     {
-        if (!isItsOwn) AssertNoSecret(System.Text.Json.JsonSerializer.Serialize(answer, answer.GetType()));
+        if (!isItsOwn) AssertNoSecret(System.Text.Json.JsonSerializer.Serialize(response, response.GetType()));
     }
 
     private static void AssertNoSecret(string text)

@@ -13,7 +13,7 @@ public sealed class AuditedChangesTests
         using var client = await broker.ConnectAsync();
         var request = new AlterClientQuotasRequest { Entries = [Entry("user"), Entry("user"), Entry("client-id", "user"), Entry("unknown")] };
 
-        var response = await client.AskAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(request, 1);
+        var response = await client.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(request, 1);
 
         Assert.Equal(
             [ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None, ErrorCode.InvalidRequest],

@@ -76,7 +76,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Requests_before_a_malformed_one_are_answered_and_those_behind_it_are_not()
+    public async Task Requests_before_a_malformed_one_get_responses_and_those_behind_it_are_not()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -90,7 +90,7 @@ public sealed class BadInputTests
         Assert.Equal(0, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         await client.AssertClosedAsync();
         using var other = await broker.ConnectAsync();
-        var fetched = await other.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
+        var fetched = await other.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         Assert.Equal(["before"], fetched.Only().Values());
     }
 
@@ -98,7 +98,7 @@ public sealed class BadInputTests
     [InlineData(5)]
     [InlineData(127)]
     [InlineData(short.MaxValue)]
-    public async Task An_unknown_version_of_ApiVersions_is_answered_in_version_0_with_the_known_range(short version)
+    public async Task An_unknown_version_of_ApiVersions_gets_a_response_in_version_0_with_the_known_range(short version)
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -108,8 +108,8 @@ public sealed class BadInputTests
 
         // kafka-protocol README §12: correlation 1, error 35, one entry (18, 0, 4).
         Assert.Equal(Convert.FromHexString("00000001002300000001001200000004"), await client.ReadFrameAsync());
-        var answer = await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new ApiVersionsRequest(), 0);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        var response = await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new ApiVersionsRequest(), 0);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
     }
 
     [Fact]
@@ -133,9 +133,9 @@ public sealed class BadInputTests
         }
 
         using var other = await broker.ConnectAsync();
-        Assert.NotNull(await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
         Assert.DoesNotContain(ConnectionCloseReason.OwnFault, broker.Metrics.Ends);
-        Assert.DoesNotContain(broker.Metrics.Answered, static answer => answer.Error == ErrorCode.UnknownServerError);
+        Assert.DoesNotContain(broker.Metrics.Answered, static response => response.Error == ErrorCode.UnknownServerError);
     }
 
     private static byte[] Header(short key, short version, int correlationId)
@@ -151,7 +151,7 @@ public sealed class BadInputTests
     private static async Task AssertOthersAreServedAsync(TestBroker broker, ConnectionCloseReason expected)
     {
         using var other = await broker.ConnectAsync();
-        Assert.NotNull(await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
         await broker.Metrics.WaitForAsync(static metrics => !metrics.Ends.IsEmpty);
         Assert.Equal(expected, broker.Metrics.Ends.First());
     }

@@ -60,14 +60,14 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("b")), SslProtocols.None);
         }
 
-        AssertSaid($"{principal} at ");
-        AssertSaid("The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
+        AssertLogged($"{principal} at ");
+        AssertLogged("The client certificate lacks the field that names its principal; listeners.0.tls.principalFrom chooses that field.");
     }
 
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public async Task Who_shows_none_or_another_authority_s_is_refused_and_the_log_says_why(SslProtocols version)
+    public async Task A_missing_or_untrusted_certificate_is_rejected_and_the_reason_is_logged(SslProtocols version)
     {
         using var theirs = new TestAuthority("theirs");
         await using (var broker = await StartAsync(Listener(TlsClientAuth.Require, "RULE:CN=b.*/b/")))
@@ -77,10 +77,10 @@ public sealed class ClientCertificateTests : IDisposable
             await AssertRefusedAsync(broker, TlsHandshake.StrangerDialling(_authority.Issue("audit")), version);
         }
 
-        AssertSaid("on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require.");
-        AssertSaid("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in ");
-        AssertSaid("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit.");
-        AssertSaid("(its certificate is missing or not accepted): SaslAuthenticationFailed");
+        AssertLogged("on listener external: its TLS handshake failed. The client sent no certificate, and listeners.0.tls.clientAuth is require.");
+        AssertLogged("on listener external: its TLS handshake failed. The client certificate was rejected: CN=billing is not trusted: it chains to CN=theirs, which is not a trusted CA in ");
+        AssertLogged("on listener external: its TLS handshake failed. No rule in listeners.0.tls.principalRules matches CN=audit.");
+        AssertLogged("(its certificate is missing or not accepted): SaslAuthenticationFailed");
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     [Fact]
-    public void Settings_that_do_not_fit_together_are_told_with_their_place()
+    public void Settings_that_do_not_fit_together_are_reported_with_their_location()
     {
         var own = Listener(TlsClientAuth.None).Tls;
 
@@ -170,21 +170,21 @@ public sealed class ClientCertificateTests : IDisposable
     }
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9));
+        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = null }, 9));
 
     /// <summary>With TLS 1.3 a client learns of it only when it reads.</summary>
     private static async Task AssertRefusedAsync(BrokerServer broker, SslClientAuthenticationOptions options, SslProtocols version)
     {
         options.EnabledSslProtocols = version;
-        var refusal = await Record.ExceptionAsync(async () =>
+        var rejection = await Record.ExceptionAsync(async () =>
         {
             using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], options);
             await AskAsync(client);
         });
-        Assert.NotNull(refusal);
+        Assert.NotNull(rejection);
     }
 
-    private void AssertSaid(string text) => Assert.True(_log.Says(text), string.Join('\n', _log.Lines));
+    private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
 
     private ListenerOptions Listener(TlsClientAuth clientAuth, string? rules = null)
     {

@@ -168,7 +168,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_stopping_broker_answers_long_polls_at_once_and_closes()
+    public async Task A_stopping_broker_responds_to_long_polls_at_once_and_closes()
     {
         var authorizer = new RecordingAuthorizer();
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
@@ -192,7 +192,7 @@ public sealed class LimitTests
     }
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
 
     /// <summary>When the broker has seen the last bytes is not known here: time goes on until it has drawn the conclusion.</summary>
     private static async Task AdvanceUntilAsync(FakeTimeProvider time, TestBroker broker, ConnectionCloseReason end, TimeSpan atMost)

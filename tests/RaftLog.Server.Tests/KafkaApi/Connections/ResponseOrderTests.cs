@@ -7,7 +7,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Connections;
 public sealed class ResponseOrderTests
 {
     [Fact]
-    public async Task A_parked_fetch_holds_back_the_answers_behind_it_but_not_their_work()
+    public async Task A_parked_fetch_holds_back_the_responses_behind_it_but_not_their_work()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -37,12 +37,12 @@ public sealed class ResponseOrderTests
         await client.SendRawAsync(frames);
 
         for (var i = 0; i < 60; i++) Assert.Equal(i, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
-        var fetched = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
+        var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         Assert.Equal(Enumerable.Range(0, 60).Select(i => $"{i}"), fetched.Only().Values());
     }
 
     [Fact]
-    public async Task More_requests_than_may_be_in_flight_are_all_answered_in_order()
+    public async Task More_requests_than_may_be_in_flight_all_get_responses_in_order()
     {
         var options = new TestBrokerOptions { Connections = new ConnectionOptions { InFlightRequestsMax = 3 } };
         await using var broker = await TestBroker.StartAsync(options);
@@ -57,7 +57,7 @@ public sealed class ResponseOrderTests
     }
 
     [Fact]
-    public async Task Nothing_pipelined_behind_a_change_of_metadata_starts_before_it_is_answered()
+    public async Task Nothing_pipelined_behind_a_change_of_metadata_starts_before_it_gets_a_response()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -74,7 +74,7 @@ public sealed class ResponseOrderTests
         await client.SendAsync(Batches.Produce("new", 0, Batches.Of("x")), 9);
 
         // By the time another connection has had an answer, the produce would have failed, had it been looked at.
-        await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+        await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
         broker.Cluster.ReleaseDecisions();
         Assert.Equal(ErrorCode.None, Assert.Single((await client.ReadAsync<CreateTopicsResponse>()).Topics).ErrorCode);
         Assert.Equal(ErrorCode.None, (await client.ReadAsync<ProduceResponse>()).Only().ErrorCode);
@@ -94,12 +94,12 @@ public sealed class ResponseOrderTests
 
         Assert.Equal(0, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         Assert.Equal(1, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
-        var fetched = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
+        var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         Assert.Equal([big, "small"], fetched.Only().Values());
     }
 
     [Fact]
-    public async Task What_a_client_sent_before_it_finished_sending_is_still_done_and_answered()
+    public async Task Requests_sent_before_a_half_close_still_get_responses()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -112,12 +112,12 @@ public sealed class ResponseOrderTests
 
         Assert.Equal(1, (await client.ReadAsync<ProduceResponse>()).Only().BaseOffset);
         await client.AssertClosedAsync();
-        var fetched = await reader.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
+        var fetched = await reader.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
         Assert.Equal(["unanswered", "answered"], fetched.Only().Values());
     }
 
     [Fact]
-    public async Task A_client_that_reads_no_answers_stops_being_read_and_bounds_what_the_broker_holds()
+    public async Task A_client_that_reads_no_responses_stops_being_read_and_bounds_what_the_broker_holds()
     {
         var options = new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesMax = 1 << 20 } };
         await using var broker = await TestBroker.StartAsync(options);

@@ -33,7 +33,7 @@ public sealed class TlsListenerTests : IDisposable
     [Theory]
     [InlineData(SslProtocols.Tls12)]
     [InlineData(SslProtocols.Tls13)]
-    public async Task Requests_are_answered_over_both_versions_of_tls(SslProtocols version)
+    public async Task Requests_get_responses_over_both_versions_of_tls(SslProtocols version)
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
 
@@ -55,13 +55,13 @@ public sealed class TlsListenerTests : IDisposable
         await client.SendRawAsync((byte[])[0x16, 3, 1, 0, (byte)(hello.Length + 4), 1, 0, 0, (byte)hello.Length, .. hello]);
         await client.AssertSaysNoMoreThanAsync(7); // an alert
 
-        AssertSaid("on listener external: its TLS handshake failed. ");
+        AssertLogged("on listener external: its TLS handshake failed. ");
     }
 
     [Theory]
     [InlineData("GET /metrics HTTP/1.1\r\n", "it sent HTTP; this port serves the Kafka protocol, and metrics and health are at the admin endpoint (admin.port)")]
     [InlineData("\0\0\0\u0010\0\u0012\0\0\0\0\0\u0001\0\u0006client", "it sent data that is not TLS; this listener requires TLS, so set the client's security.protocol to SSL")]
-    public async Task A_client_without_tls_is_told_apart_and_hung_up_on(string start, string said)
+    public async Task A_client_without_tls_is_detected_and_disconnected(string start, string said)
     {
         await using var broker = await StartAsync(_folder.WriteForClients("broker", _authority));
         using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0]);
@@ -69,7 +69,7 @@ public sealed class TlsListenerTests : IDisposable
         await client.SendRawAsync(Encoding.Latin1.GetBytes(start));
         await client.AssertClosedAsync();
 
-        AssertSaid($"on listener external: {said}");
+        AssertLogged($"on listener external: {said}");
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class TlsListenerTests : IDisposable
         using var client = await ConnectAsync(broker.KafkaEndpoints[0], "broker");
         await AskAsync(client);
 
-        AssertSaid(said);
+        AssertLogged(said);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class TlsListenerTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_used_is_told_with_its_place_and_the_way_out()
+    public void An_unusable_file_is_reported_with_its_location_and_the_fix()
     {
         var files = _folder.WriteForClients("broker", _authority);
         using var own = X509Certificate2.CreateFromPem(File.ReadAllText(files.Certificate!), File.ReadAllText(files.Key!));
@@ -216,9 +216,9 @@ public sealed class TlsListenerTests : IDisposable
         });
 
     private static async Task AskAsync(RawClient client) =>
-        Assert.NotNull(await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
+        Assert.NotNull(await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9));
 
-    private void AssertSaid(string text) => Assert.True(_log.Says(text), string.Join('\n', _log.Lines));
+    private void AssertLogged(string text) => Assert.True(_log.HasMessage(text), string.Join('\n', _log.Lines));
 
     private Task<BrokerServer> StartAsync(ListenerTlsOptions files)
     {

@@ -27,6 +27,6 @@ public sealed class WaitingConnectionTests
             await Task.WhenAny(first.ReadFrameAsync(), second.ReadFrameAsync());
         });
 
-        Assert.True(log.Says("connection limit reached (network.connectionsMax is 1)"));
+        Assert.True(log.HasMessage("connection limit reached (network.connectionsMax is 1)"));
     }
 }

@@ -15,12 +15,12 @@ public sealed class ForwardingTests
 {
     private static readonly PeerIdentity Peer = new(new NodeId(7), new Guid(7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1), Guid.Empty, "cluster");
 
-    public static TheoryData<ApiKey, short> Forwarded => AdminBench.EveryVersion(static row => row.Handler is ControllerHandler);
+    public static TheoryData<ApiKey, short> Forwarded => AdminHarness.EveryVersion(static row => row.Handler is ControllerHandler);
 
     [Fact]
-    public void What_the_controller_decides_is_forwarded_and_nothing_else()
+    public void Only_controller_requests_are_forwarded()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
         Assert.Equal(
             [
@@ -34,17 +34,17 @@ public sealed class ForwardingTests
 
     [Theory]
     [MemberData(nameof(Forwarded))]
-    public async Task Each_version_is_answered_as_the_controller_answers_it(ApiKey api, short version)
+    public async Task Each_version_gets_the_same_response_as_from_the_controller(ApiKey api, short version)
     {
-        using var controller = new AdminBench { HasAcls = true };
+        using var controller = new AdminHarness { HasAcls = true };
         using var broker = Behind(controller);
         await controller.CreateAsync(AdminRequests.Topic("orders"));
         await controller.RegisterAsync(2);
         controller.VotersFollow();
         var topic = api == ApiKey.CreateTopics ? "fresh" : "orders";
-        if (api == ApiKey.RemoveRaftVoter) await controller.AskAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, topic), 1);
+        if (api == ApiKey.RemoveRaftVoter) await controller.RoundTripAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, topic), 1);
 
-        await broker.AskAsync(api, AdminRequests.Ordinary(api, version, topic), version);
+        await broker.RoundTripAsync(api, AdminRequests.Ordinary(api, version, topic), version);
 
         var expected = api == ApiKey.ElectLeaders ? ErrorCode.PreferredLeaderNotAvailable : ErrorCode.None;
         if (api == ApiKey.ElectLeaders && version > 0) expected = ErrorCode.EligibleLeadersNotAvailable;
@@ -54,15 +54,15 @@ public sealed class ForwardingTests
     [Fact]
     public async Task The_controller_decides_in_the_name_of_the_client()
     {
-        using var controller = new AdminBench();
+        using var controller = new AdminHarness();
         using var broker = Behind(controller);
         controller.Allowed = static (_, _, name) => name == "mine";
         broker.Allowed = static (_, _, _) => throw new InvalidOperationException("only the controller authorizes");
 
-        var answer = await broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             AdminRequests.Create(AdminRequests.Topic("mine"), AdminRequests.Topic("theirs")), 7);
 
-        Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], answer.Topics.Select(static row => row.ErrorCode));
+        Assert.Equal([ErrorCode.None, ErrorCode.TopicAuthorizationFailed], response.Topics.Select(static row => row.ErrorCode));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, broker.Noted);
         Assert.True(controller.Cluster.Image.TryGetTopic("mine", out _));
         Assert.False(broker.Cluster.Image.TryGetTopic("mine", out _));
@@ -74,7 +74,7 @@ public sealed class ForwardingTests
     [Fact]
     public async Task A_controller_deposed_in_the_middle_passes_the_request_on()
     {
-        using var successor = new AdminBench();
+        using var successor = new AdminHarness();
         using var broker = Behind(successor);
         broker.Cluster.Controller = broker.Cluster.SelfId;
         broker.Cluster.IsDeposed = true;
@@ -85,76 +85,76 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task Nobody_is_refused_what_the_same_request_has_done_before_its_answer_was_lost()
+    public async Task A_retry_after_a_lost_response_is_not_rejected_for_its_own_earlier_effect()
     {
-        using var controller = new AdminBench();
+        using var controller = new AdminHarness();
         using var broker = Behind(controller);
         await controller.CreateAsync(AdminRequests.Topic("old"));
         broker.Cluster.LosesFirstAnswers = true;
 
-        var created = await broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new"), AdminRequests.Topic("a/b")), 7);
+        var created = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new"), AdminRequests.Topic("a/b")), 7);
         Assert.Equal([ErrorCode.RequestTimedOut, ErrorCode.InvalidTopicException], created.Topics.Select(static row => row.ErrorCode));
         Assert.Equal(ErrorCode.RequestTimedOut, broker.Noted);
         Assert.True(controller.Cluster.Image.TryGetTopic("new", out _));
-        var deleted = await broker.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(AdminRequests.DeleteByName("old"), 6);
+        var deleted = await broker.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(AdminRequests.DeleteByName("old"), 6);
         Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(deleted.Responses).ErrorCode);
 
         // Whose answer arrives the first time is told the truth.
         broker.Cluster.LosesFirstAnswers = false;
-        var known = await broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new")), 7);
+        var known = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("new")), 7);
         Assert.Equal(ErrorCode.TopicAlreadyExists, Assert.Single(known.Topics).ErrorCode);
     }
 
     [Fact]
     public async Task A_voter_that_is_gone_when_its_removal_is_asked_for_again_was_removed()
     {
-        using var controller = new AdminBench();
+        using var controller = new AdminHarness();
         using var broker = Behind(controller);
         await controller.RegisterAsync(2);
         controller.VotersFollow();
-        await controller.AskAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "t"), 1);
+        await controller.RoundTripAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "t"), 1);
         var request = (RemoveRaftVoterRequest)AdminRequests.Ordinary(ApiKey.RemoveRaftVoter, 0, "t");
         broker.Cluster.LosesFirstAnswers = true;
 
-        var removed = await broker.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
+        var removed = await broker.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
         Assert.Equal((ErrorCode.None, ErrorCode.None), (removed.ErrorCode, broker.Noted));
 
         broker.Cluster.LosesFirstAnswers = false;
-        var again = await broker.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
+        var again = await broker.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(request, 0);
         Assert.Equal(ErrorCode.VoterNotFound, again.ErrorCode);
     }
 
     [Fact]
     public async Task A_controller_that_is_deposed_when_the_request_arrives_has_its_caller_look_further()
     {
-        using var controller = new AdminBench();
+        using var controller = new AdminHarness();
         controller.Cluster.IsDeposed = true;
         var call = ForwardedRequest.Write(
             new ClientIdentity("l", new System.Net.IPEndPoint(1, 1)),
             new RequestHeader { RequestApiKey = ApiKey.CreateTopics, RequestApiVersion = 7 },
             AdminRequests.Create(AdminRequests.Topic("orders")));
 
-        var refusal = await Assert.ThrowsAsync<MetadataUnavailableException>(() => Receiver(controller).HandleAsync(Peer, call, TestContext.Current.CancellationToken).AsTask());
+        var rejection = await Assert.ThrowsAsync<MetadataUnavailableException>(() => Receiver(controller).HandleAsync(Peer, call, TestContext.Current.CancellationToken).AsTask());
 
-        Assert.Equal(ErrorCode.NotController, refusal.Error);
+        Assert.Equal(ErrorCode.NotController, rejection.Error);
     }
 
     [Fact]
-    public async Task Without_a_controller_the_client_is_told_so_in_the_form_of_the_api()
+    public async Task Without_a_controller_the_client_gets_an_error_in_the_schema_of_the_api()
     {
-        using var broker = new AdminBench();
+        using var broker = new AdminHarness();
         broker.Cluster.Controller = NodeId.None;
 
-        var answer = await broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
+        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
 
-        Assert.Equal(ErrorCode.NotController, Assert.Single(answer.Topics).ErrorCode);
+        Assert.Equal(ErrorCode.NotController, Assert.Single(response.Topics).ErrorCode);
         Assert.Equal(ErrorCode.NotController, broker.Noted);
     }
 
     [Fact]
-    public async Task A_controller_that_does_not_answer_is_not_waited_for_beyond_the_clients_patience()
+    public async Task Waiting_for_an_unresponsive_controller_ends_at_the_client_timeout()
     {
-        using var broker = new AdminBench();
+        using var broker = new AdminHarness();
         var isAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         broker.Cluster.Controller = new NodeId(9);
         broker.Cluster.RemoteController = async (_, _, cancellationToken) =>
@@ -166,7 +166,7 @@ public sealed class ForwardingTests
         var request = AdminRequests.Create(AdminRequests.Topic("orders"));
         request.TimeoutMs = 1000;
 
-        var pending = broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
+        var pending = broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
         await isAsked.Task.WaitAsync(TestContext.Current.CancellationToken);
         broker.Time.Advance(TimeSpan.FromSeconds(7));
 
@@ -174,21 +174,21 @@ public sealed class ForwardingTests
     }
 
     [Fact]
-    public async Task An_answer_that_cannot_be_read_is_an_unknown_server_error()
+    public async Task A_response_that_cannot_be_read_is_an_unknown_server_error()
     {
-        using var broker = new AdminBench();
+        using var broker = new AdminHarness();
         broker.Cluster.Controller = new NodeId(9);
         broker.Cluster.RemoteController = static (_, _, _) => ValueTask.FromResult<ReadOnlyMemory<byte>>(new byte[] { 0, 0, 1 });
 
-        var answer = await broker.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
+        var response = await broker.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(AdminRequests.Create(AdminRequests.Topic("orders")), 7);
 
-        Assert.Equal(ErrorCode.UnknownServerError, Assert.Single(answer.Topics).ErrorCode);
+        Assert.Equal(ErrorCode.UnknownServerError, Assert.Single(response.Topics).ErrorCode);
     }
 
     [Fact]
     public async Task Calls_that_are_no_forwarded_requests_are_refused()
     {
-        using var controller = new AdminBench();
+        using var controller = new AdminHarness();
         var receiver = Receiver(controller);
         var client = new ClientIdentity("external", new System.Net.IPEndPoint(System.Net.IPAddress.IPv6Loopback, 9)) { Principal = "User:a" };
         var whole = ForwardedRequest.Write(
@@ -210,11 +210,11 @@ public sealed class ForwardingTests
         await Assert.ThrowsAsync<InvalidDataException>(() => receiver.HandleAsync(Peer, later, TestContext.Current.CancellationToken).AsTask());
     }
 
-    private static ForwardedRequests Receiver(AdminBench controller) => new(new ApiTable(controller.Rows), controller.Time);
+    private static ForwardedRequests Receiver(AdminHarness controller) => new(new ApiTable(controller.Rows), controller.Time);
 
-    private static AdminBench Behind(AdminBench controller)
+    private static AdminHarness Behind(AdminHarness controller)
     {
-        var broker = new AdminBench();
+        var broker = new AdminHarness();
         broker.Cluster.Controller = new NodeId(9);
         broker.Cluster.RemoteController = Receiver(controller).HandleAsync;
         return broker;

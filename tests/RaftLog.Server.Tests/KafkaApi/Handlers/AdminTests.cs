@@ -17,16 +17,16 @@ public sealed class AdminTests
             Topics = [NewTopic("new", -1, -1), NewTopic("there", 1, 1), NewTopic("no/name", 1, 1), NewTopic("far", 1, 3)],
         };
 
-        var answer = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
+        var response = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
 
-        Assert.Equal(["new", "there", "no/name", "far"], answer.Topics.Select(static row => row.Name));
+        Assert.Equal(["new", "there", "no/name", "far"], response.Topics.Select(static row => row.Name));
         Assert.Equal(
             [ErrorCode.None, ErrorCode.TopicAlreadyExists, ErrorCode.InvalidTopicException, ErrorCode.InvalidReplicationFactor],
-            answer.Topics.Select(static row => row.ErrorCode));
-        Assert.Equal((1, (short)1), (answer.Topics[0].NumPartitions, answer.Topics[0].ReplicationFactor));
-        Assert.NotEqual(Guid.Empty, answer.Topics[0].TopicId);
-        Assert.Contains(answer.Topics[0].Configs!, static config => config.Name == "retention.ms" && config.Value == "604800000");
-        Assert.All(answer.Topics.Skip(1), static row => Assert.NotNull(row.ErrorMessage));
+            response.Topics.Select(static row => row.ErrorCode));
+        Assert.Equal((1, (short)1), (response.Topics[0].NumPartitions, response.Topics[0].ReplicationFactor));
+        Assert.NotEqual(Guid.Empty, response.Topics[0].TopicId);
+        Assert.Contains(response.Topics[0].Configs!, static config => config.Name == "retention.ms" && config.Value == "604800000");
+        Assert.All(response.Topics.Skip(1), static row => Assert.NotNull(row.ErrorMessage));
     }
 
     [Fact]
@@ -36,11 +36,11 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         broker.Cluster.HoldDecisions();
 
-        var answer = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        var response = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new CreateTopicsRequest { TimeoutMs = 20, Topics = [NewTopic("slow", 1, 1)] }, 7);
         broker.Cluster.ReleaseDecisions();
 
-        Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(answer.Topics).ErrorCode);
+        Assert.Equal(ErrorCode.RequestTimedOut, Assert.Single(response.Topics).ErrorCode);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         broker.Cluster.Unavailable = ErrorCode.NotController;
 
-        var created = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(
+        var created = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(
             new CreateTopicsRequest { TimeoutMs = 1000, Topics = [NewTopic("t", 1, 1)] }, 7);
 
         Assert.Equal(ErrorCode.NotController, Assert.Single(created.Topics).ErrorCode);
@@ -60,13 +60,13 @@ public sealed class AdminTests
     [InlineData(ErrorCode.NotController)]
     [InlineData(ErrorCode.KafkaStorageError)]
     [InlineData(ErrorCode.RequestTimedOut)]
-    public async Task Without_producer_ids_to_give_producers_are_told_to_come_again_in_the_one_way_all_of_them_understand(ErrorCode unavailable)
+    public async Task Without_available_producer_ids_producers_get_an_error_that_all_clients_retry(ErrorCode unavailable)
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         broker.Cluster.Unavailable = unavailable;
 
-        var init = await client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
 
         Assert.Equal((ErrorCode.CoordinatorLoadInProgress, -1L, (short)-1), (init.ErrorCode, init.ProducerId, init.ProducerEpoch));
     }
@@ -91,12 +91,12 @@ public sealed class AdminTests
             ],
         };
 
-        var answer = await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, 6);
+        var response = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, 6);
 
-        Assert.Equal(["none", "b", "a", null], answer.Responses.Select(static row => row.Name));
+        Assert.Equal(["none", "b", "a", null], response.Responses.Select(static row => row.Name));
         Assert.Equal(
             [ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.None, ErrorCode.UnknownTopicId],
-            answer.Responses.Select(static row => row.ErrorCode));
+            response.Responses.Select(static row => row.ErrorCode));
         Assert.Empty(broker.All);
     }
 
@@ -112,8 +112,8 @@ public sealed class AdminTests
             Topics = [new CreatePartitionsRequest.CreatePartitionsTopic { Name = "t", Count = 3, Assignments = null }],
         };
 
-        var grown = await client.AskAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
-        var same = await client.AskAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
+        var grown = await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
+        var same = await client.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
 
         Assert.Equal(ErrorCode.None, Assert.Single(grown.Results).ErrorCode);
         Assert.Equal(ErrorCode.InvalidPartitions, Assert.Single(same.Results).ErrorCode);
@@ -132,7 +132,7 @@ public sealed class AdminTests
         Assert.Equal((ErrorCode.None, 3L), await DeleteAsync("t", 3));
         Assert.Equal((ErrorCode.OffsetOutOfRange, -1L), await DeleteAsync("t", 9));
         Assert.Equal((ErrorCode.PolicyViolation, -1L), await DeleteAsync("compacted", 0));
-        var below = await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 2), 11);
+        var below = await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 2), 11);
         Assert.Equal(ErrorCode.OffsetOutOfRange, below.Only().ErrorCode);
         Assert.Equal((ErrorCode.None, 4L), await DeleteAsync("t", -1));
 
@@ -150,8 +150,8 @@ public sealed class AdminTests
                     },
                 ],
             };
-            var answer = await client.AskAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
-            var row = answer.Topics[0].Partitions[0];
+            var response = await client.RoundTripAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
+            var row = response.Topics[0].Partitions[0];
             return (row.ErrorCode, row.LowWatermark);
         }
     }
@@ -163,7 +163,7 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
-        var set = await client.AskAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
+        var set = await client.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(
             new IncrementalAlterConfigsRequest
             {
                 Resources =
@@ -180,7 +180,7 @@ public sealed class AdminTests
         Assert.Equal(ErrorCode.None, Assert.Single(set.Responses).ErrorCode);
         Assert.Equal(("5000", (sbyte)1), await RetentionAsync());
 
-        await client.AskAsync<AlterConfigsRequest, AlterConfigsResponse>(
+        await client.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(
             new AlterConfigsRequest { Resources = [new AlterConfigsRequest.AlterConfigsResource { ResourceType = 2, ResourceName = "t" }] }, 2);
         Assert.Equal(("604800000", (sbyte)5), await RetentionAsync());
 
@@ -193,8 +193,8 @@ public sealed class AdminTests
                     new DescribeConfigsRequest.DescribeConfigsResource { ResourceType = 2, ResourceName = "t", ConfigurationKeys = ["retention.ms"] },
                 ],
             };
-            var answer = await client.AskAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
-            var config = Assert.Single(Assert.Single(answer.Results).Configs);
+            var response = await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
+            var config = Assert.Single(Assert.Single(response.Results).Configs);
             return (config.Value, config.ConfigSource);
         }
     }
@@ -206,10 +206,10 @@ public sealed class AdminTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
-        var cluster = await client.AskAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest(), 2);
-        var controllers = await client.AskAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 2);
-        var logDirs = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
-        var quorum = await client.AskAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
+        var cluster = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest(), 2);
+        var controllers = await client.RoundTripAsync<DescribeClusterRequest, DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 2);
+        var logDirs = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
+        var quorum = await client.RoundTripAsync<DescribeQuorumRequest, DescribeQuorumResponse>(
             new DescribeQuorumRequest
             {
                 Topics = [new DescribeQuorumRequest.TopicData { TopicName = "__cluster_metadata", Partitions = [new DescribeQuorumRequest.PartitionData()] }],
@@ -237,10 +237,10 @@ public sealed class AdminTests
         DescribeTopicPartitionsRequest.CursorRow? cursor = null;
         for (var page = 0; page < 10; page++)
         {
-            var answer = await client.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
+            var response = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(
                 new DescribeTopicPartitionsRequest { ResponsePartitionLimit = 2, Cursor = cursor }, 0);
-            seen.AddRange(answer.Topics.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex))));
-            if (answer.NextCursor is not { } next) break;
+            seen.AddRange(response.Topics.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex))));
+            if (response.NextCursor is not { } next) break;
             cursor = new DescribeTopicPartitionsRequest.CursorRow { TopicName = next.TopicName, PartitionIndex = next.PartitionIndex };
         }
 
@@ -248,26 +248,26 @@ public sealed class AdminTests
     }
 
     [Fact]
-    public async Task What_there_is_nothing_to_do_for_says_so()
+    public async Task A_no_op_is_reported_as_such()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
-        var acls = await client.AskAsync<DescribeAclsRequest, DescribeAclsResponse>(new DescribeAclsRequest(), 3);
-        var moves = await client.AskAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
+        var acls = await client.RoundTripAsync<DescribeAclsRequest, DescribeAclsResponse>(new DescribeAclsRequest(), 3);
+        var moves = await client.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
             new ListPartitionReassignmentsRequest { Topics = null }, 0);
-        var named = await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(
+        var named = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
             new ElectLeadersRequest { TopicPartitions = [new ElectLeadersRequest.TopicPartitionsRow { Topic = "t", Partitions = [0, 5] }] }, 2);
-        var all = await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null }, 2);
-        var features = await client.AskAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
+        var all = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(new ElectLeadersRequest { TopicPartitions = null }, 2);
+        var features = await client.RoundTripAsync<UpdateFeaturesRequest, UpdateFeaturesResponse>(
             new UpdateFeaturesRequest
             {
                 ValidateOnly = true,
                 FeatureUpdates = [new UpdateFeaturesRequest.FeatureUpdateKey { Feature = "metadata.version", MaxVersionLevel = 99 }],
             },
             2);
-        var resources = await client.AskAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(new ListConfigResourcesRequest(), 1);
+        var resources = await client.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(new ListConfigResourcesRequest(), 1);
 
         Assert.Equal(ErrorCode.SecurityDisabled, acls.ErrorCode);
         Assert.Equal((ErrorCode.None, 0), (moves.ErrorCode, moves.Topics.Count));

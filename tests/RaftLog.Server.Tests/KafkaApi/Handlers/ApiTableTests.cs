@@ -23,12 +23,12 @@ public sealed class ApiTableTests
         {
             var request = new ApiVersionsRequest();
             if (version >= 3) (request.ClientSoftwareName, request.ClientSoftwareVersion) = ("raftlog-test", "0.1.0");
-            var answer = await client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(request, version);
-            Assert.Equal(expected, answer.ApiKeys.Select(static row => (row.ApiKey, row.MinVersion, row.MaxVersion)));
+            var response = await client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(request, version);
+            Assert.Equal(expected, response.ApiKeys.Select(static row => (row.ApiKey, row.MinVersion, row.MaxVersion)));
             if (version < 3) continue;
-            Assert.Contains(answer.FinalizedFeatures, static feature => feature.Name == "metadata.version");
-            Assert.Contains(answer.FinalizedFeatures, static feature => feature is { Name: "transaction.version", MaxVersionLevel: 2 });
-            Assert.InRange(answer.FinalizedFeaturesEpoch, 0, long.MaxValue);
+            Assert.Contains(response.FinalizedFeatures, static feature => feature.Name == "metadata.version");
+            Assert.Contains(response.FinalizedFeatures, static feature => feature is { Name: "transaction.version", MaxVersionLevel: 2 });
+            Assert.InRange(response.FinalizedFeaturesEpoch, 0, long.MaxValue);
         }
 
         Assert.Equal(("raftlog-test", "0.1.0"), Assert.Single(broker.Metrics.Software));
@@ -38,7 +38,7 @@ public sealed class ApiTableTests
     }
 
     [Fact]
-    public async Task Every_version_of_every_api_answers_an_empty_request_in_its_own_shape()
+    public async Task Every_version_of_every_api_responds_to_an_empty_request_in_its_own_schema()
     {
         await using var broker = await TestBroker.StartAsync();
         foreach (var api in broker.Connections.Apis.All)
@@ -59,7 +59,7 @@ public sealed class ApiTableTests
             }
         }
 
-        Assert.DoesNotContain(broker.Metrics.Answered, static answer => answer.Error == ErrorCode.UnknownServerError);
+        Assert.DoesNotContain(broker.Metrics.Answered, static response => response.Error == ErrorCode.UnknownServerError);
     }
 
     [Fact]
@@ -70,10 +70,10 @@ public sealed class ApiTableTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
         await client.ProduceAsync("t", Batches.Of("x"));
-        await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
-        await client.AskAsync<MetadataRequest, MetadataResponse>(
+        await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11);
+        await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
             new MetadataRequest { AllowAutoTopicCreation = true, Topics = [new MetadataRequest.Topic { Name = "auto" }] }, 9);
-        await client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+        await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
 
         foreach (var (api, check) in authorizer.Checks)
         {
@@ -86,7 +86,7 @@ public sealed class ApiTableTests
     }
 
     [Fact]
-    public async Task A_handler_that_breaks_answers_its_client_and_keeps_the_connection()
+    public async Task A_handler_that_throws_still_responds_and_keeps_the_connection()
     {
         var options = new TestBrokerOptions
         {
@@ -115,7 +115,7 @@ public sealed class ApiTableTests
             }
         }
 
-        Assert.All(broker.Metrics.Answered, static answer => Assert.Equal(ErrorCode.UnknownServerError, answer.Error));
+        Assert.All(broker.Metrics.Answered, static response => Assert.Equal(ErrorCode.UnknownServerError, response.Error));
     }
 
     [Fact]

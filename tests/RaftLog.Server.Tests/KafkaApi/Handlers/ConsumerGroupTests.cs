@@ -66,7 +66,7 @@ public sealed class ConsumerGroupTests
     [Theory]
     [InlineData("g", ErrorCode.GroupAuthorizationFailed)]
     [InlineData("orders", ErrorCode.TopicAuthorizationFailed)]
-    public async Task What_the_client_may_not_see_is_refused(string name, ErrorCode expected)
+    public async Task Unauthorized_access_is_rejected(string name, ErrorCode expected)
     {
         var authorizer = new RecordingAuthorizer();
         await using var broker = await StartAsync(authorizer);
@@ -153,7 +153,7 @@ public sealed class ConsumerGroupTests
             Configs = new() { ["offsets.topic.num.partitions"] = "4" },
         });
         using var client = await broker.ConnectAsync();
-        var found = await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
+        var found = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3);
         Assert.Equal(ErrorCode.None, found.ErrorCode);
         return broker;
     }
@@ -177,10 +177,10 @@ public sealed class ConsumerGroupTests
     };
 
     private static Task<ConsumerGroupHeartbeatResponse> BeatAsync(RawClient client, ConsumerGroupHeartbeatRequest request, short version) =>
-        client.AskAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, version);
+        client.RoundTripAsync<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request, version);
 
     private static Task<ConsumerGroupDescribeResponse> DescribeAsync(RawClient client, short version) =>
-        client.AskAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [Group] }, version);
+        client.RoundTripAsync<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [Group] }, version);
 
     private static async Task<ErrorCode> CommitAsync(RawClient client, string memberId, int epoch)
     {
@@ -191,7 +191,7 @@ public sealed class ConsumerGroupTests
             GenerationIdOrMemberEpoch = epoch,
             Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, CommittedOffset = 7, CommittedMetadata = "" }] }],
         };
-        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(request, 9);
-        return Assert.Single(Assert.Single(answer.Topics).Partitions).ErrorCode;
+        var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(request, 9);
+        return Assert.Single(Assert.Single(response.Topics).Partitions).ErrorCode;
     }
 }

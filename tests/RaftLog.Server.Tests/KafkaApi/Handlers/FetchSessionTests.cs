@@ -44,7 +44,7 @@ public sealed class FetchSessionTests
     }
 
     [Fact]
-    public async Task Unknown_sessions_wrong_epochs_and_mixed_names_are_told_apart()
+    public async Task Unknown_sessions_wrong_epochs_and_mixed_names_are_distinguished()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -53,7 +53,7 @@ public sealed class FetchSessionTests
 
         Assert.Equal(ErrorCode.FetchSessionIdNotFound, (await FetchAsync(client, Request(opened.SessionId ^ 1, 1))).ErrorCode);
         Assert.Equal(ErrorCode.InvalidFetchSessionEpoch, (await FetchAsync(client, Request(opened.SessionId, 5))).ErrorCode);
-        var mixed = await client.AskAsync<FetchRequest, FetchResponse>(Request(opened.SessionId, 1), 13);
+        var mixed = await client.RoundTripAsync<FetchRequest, FetchResponse>(Request(opened.SessionId, 1), 13);
         Assert.Equal(ErrorCode.FetchSessionTopicIdError, mixed.ErrorCode);
 
         // None of that harmed the session.
@@ -89,8 +89,8 @@ public sealed class FetchSessionTests
 
         for (var epoch = 1; epoch < 3; epoch++)
         {
-            var answer = await FetchAsync(client, Request(opened.SessionId, epoch));
-            Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single(Partitions(answer)).ErrorCode);
+            var response = await FetchAsync(client, Request(opened.SessionId, epoch));
+            Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single(Partitions(response)).ErrorCode);
         }
     }
 
@@ -105,13 +105,13 @@ public sealed class FetchSessionTests
         open.MaxBytes = 1;
         var seen = new HashSet<int>();
 
-        var answer = await FetchAsync(client, open);
+        var response = await FetchAsync(client, open);
         for (var epoch = 1; epoch <= 3; epoch++)
         {
-            foreach (var row in Partitions(answer).Where(static row => row.Records.Length > 0)) seen.Add(row.PartitionIndex);
-            var next = Request(answer.SessionId, epoch);
+            foreach (var row in Partitions(response).Where(static row => row.Records.Length > 0)) seen.Add(row.PartitionIndex);
+            var next = Request(response.SessionId, epoch);
             next.MaxBytes = 1;
-            answer = await FetchAsync(client, next);
+            response = await FetchAsync(client, next);
         }
 
         Assert.Equal([0, 1, 2], seen.Order());
@@ -180,5 +180,5 @@ public sealed class FetchSessionTests
         [.. response.Responses.SelectMany(static topic => topic.Partitions)];
 
     private static Task<FetchResponse> FetchAsync(RawClient client, FetchRequest request) =>
-        client.AskAsync<FetchRequest, FetchResponse>(request, 11);
+        client.RoundTripAsync<FetchRequest, FetchResponse>(request, 11);
 }

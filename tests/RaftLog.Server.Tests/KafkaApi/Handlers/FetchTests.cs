@@ -9,7 +9,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 public sealed class FetchTests
 {
     [Fact]
-    public async Task What_was_produced_is_fetched_from_offset_0_on()
+    public async Task Produced_records_are_fetched_starting_at_offset_0()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -55,7 +55,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task While_answers_hold_too_much_memory_each_is_small()
+    public async Task While_responses_hold_too_much_memory_each_is_small()
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Connections = new ConnectionOptions { UnsentBytesTotalMax = -1 } });
         using var client = await broker.ConnectAsync();
@@ -86,7 +86,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task A_long_poll_does_not_wait_for_more_than_its_answer_has_room_for()
+    public async Task A_long_poll_does_not_wait_for_more_than_its_response_has_room_for()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -196,7 +196,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task Whoever_poses_as_a_replica_gets_nothing()
+    public async Task A_client_that_impersonates_a_replica_gets_nothing()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -225,7 +225,7 @@ public sealed class FetchTests
     }
 
     [Fact]
-    public async Task What_memory_no_longer_holds_is_read_from_disk()
+    public async Task Data_evicted_from_memory_is_read_from_disk()
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { TailCacheBytes = 1 });
         using var client = await broker.ConnectAsync();
@@ -236,15 +236,15 @@ public sealed class FetchTests
 
         // A disk that cannot keep up makes the client come again; it does not make it wait or fail.
         broker.RefusesBlockingWork = true;
-        var refused = (await FetchAsync(client, Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000))).Only();
-        Assert.Equal((ErrorCode.None, 0, 30L), (refused.ErrorCode, refused.Records.Length, refused.HighWatermark));
+        var rejected = (await FetchAsync(client, Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000))).Only();
+        Assert.Equal((ErrorCode.None, 0, 30L), (rejected.ErrorCode, rejected.Records.Length, rejected.HighWatermark));
     }
 
     /// <summary>A read from disk for the last sixteenth of an answer would mostly bring a batch that does not fit.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_answer_that_is_almost_full_leaves_batches_on_disk_for_the_next(bool isAlmostFull)
+    public async Task A_response_that_is_almost_full_leaves_batches_on_disk_for_the_next(bool isAlmostFull)
     {
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { TailCacheBytes = 1 });
         using var client = await broker.ConnectAsync();
@@ -272,7 +272,7 @@ public sealed class FetchTests
         await client.CreateTopicAsync("t");
         await client.SendAsync(Batches.Fetch("t", 0, 0, maxWaitMs: 3_600_000), 11);
 
-        await admin.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
+        await admin.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(
             new DeleteTopicsRequest { TimeoutMs = 10_000, Topics = [new DeleteTopicsRequest.DeleteTopicState { Name = "t" }] }, 6);
 
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, (await client.ReadAsync<FetchResponse>()).Only().ErrorCode);
@@ -280,12 +280,12 @@ public sealed class FetchTests
 
     private static (long HighWatermark, long LastStableOffset, long LogStartOffset) Told(TestBroker broker, FetchTarget target)
     {
-        var answer = new FetchResponseBuilder(broker.Handlers.Leadership, broker.Handlers.Metrics, TestClusterMetadata.Listener, 11, onlyStable: false);
-        answer.Add(target);
-        var row = answer.Response.Only();
+        var response = new FetchResponseBuilder(broker.Handlers.Leadership, broker.Handlers.Metrics, TestClusterMetadata.Listener, 11, onlyStable: false);
+        response.Add(target);
+        var row = response.Response.Only();
         return (row.HighWatermark, row.LastStableOffset, row.LogStartOffset);
     }
 
     private static Task<FetchResponse> FetchAsync(RawClient client, FetchRequest request, short version = 11) =>
-        client.AskAsync<FetchRequest, FetchResponse>(request, version);
+        client.RoundTripAsync<FetchRequest, FetchResponse>(request, version);
 }

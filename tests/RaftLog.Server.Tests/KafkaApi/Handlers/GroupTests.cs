@@ -20,10 +20,10 @@ public sealed class GroupTests
         for (short version = 0; version <= 6; version++)
         {
             var request = version >= 4 ? new FindCoordinatorRequest { CoordinatorKeys = [Group, "h"] } : new FindCoordinatorRequest { Key = Group };
-            var answer = await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(request, version);
+            var response = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(request, version);
             var rows = version >= 4
-                ? answer.Coordinators.Select(static row => (row.ErrorCode, row.NodeId, row.Host, row.Port)).ToList()
-                : [(answer.ErrorCode, answer.NodeId, answer.Host, answer.Port)];
+                ? response.Coordinators.Select(static row => (row.ErrorCode, row.NodeId, row.Host, row.Port)).ToList()
+                : [(response.ErrorCode, response.NodeId, response.Host, response.Port)];
             Assert.All(rows, static row => Assert.Equal((ErrorCode.None, 1, "broker.test", 19092), row));
             Assert.Equal(version >= 4 ? 2 : 1, rows.Count);
         }
@@ -43,9 +43,9 @@ public sealed class GroupTests
         if (version >= 4) request.Key = "";
         else request.CoordinatorKeys = [];
 
-        var answer = await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(request, version);
+        var response = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(request, version);
 
-        Assert.Equal(expected, version >= 4 ? answer.Coordinators[0].ErrorCode : answer.ErrorCode);
+        Assert.Equal(expected, version >= 4 ? response.Coordinators[0].ErrorCode : response.ErrorCode);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class GroupTests
 
         for (short version = 2; version <= 10; version++)
         {
-            var commit = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(version, id, 100 + version), version);
+            var commit = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(version, id, 100 + version), version);
             Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicOrPartition], commit.Topics[0].Partitions.Select(static row => row.ErrorCode));
             for (short fetched = 1; fetched <= 10; fetched++)
             {
@@ -70,7 +70,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public async Task Commits_of_many_groups_at_once_on_many_connections_are_all_answered()
+    public async Task Commits_of_many_groups_at_once_on_many_connections_all_get_responses()
     {
         await using var broker = await StartAsync();
         var id = await CreateTopicAsync(broker, "orders", 2);
@@ -83,8 +83,8 @@ public sealed class GroupTests
             for (var i = 0; i < 300; i++) await client.SendAsync(Commit(8, id, i, $"group-{number}-{i % 20}"), 8);
             for (var i = 0; i < 300; i++)
             {
-                var answer = await client.ReadAsync<OffsetCommitResponse>();
-                Assert.Equal(ErrorCode.None, answer.Topics[0].Partitions[0].ErrorCode);
+                var response = await client.ReadAsync<OffsetCommitResponse>();
+                Assert.Equal(ErrorCode.None, response.Topics[0].Partitions[0].ErrorCode);
             }
         }, TestContext.Current.CancellationToken)));
 
@@ -115,12 +115,12 @@ public sealed class GroupTests
             ],
         };
 
-        var answer = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(request, 8);
+        var response = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(request, 8);
 
-        Assert.Equal(["a", "b"], answer.Topics.Select(static topic => topic.Name));
+        Assert.Equal(["a", "b"], response.Topics.Select(static topic => topic.Name));
         Assert.Equal(
             [ErrorCode.UnknownTopicOrPartition, ErrorCode.OffsetMetadataTooLarge, ErrorCode.None],
-            answer.Topics.SelectMany(static topic => topic.Partitions).Select(static row => row.ErrorCode));
+            response.Topics.SelectMany(static topic => topic.Partitions).Select(static row => row.ErrorCode));
     }
 
     [Fact]
@@ -131,8 +131,8 @@ public sealed class GroupTests
         await FindAsync(client);
         var unknown = Guid.NewGuid();
 
-        var commit = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(10, unknown, 1), 10);
-        var fetch = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var commit = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(10, unknown, 1), 10);
+        var fetch = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
             new OffsetFetchRequest { Groups = [new() { GroupId = Group, Topics = [new() { TopicId = unknown, PartitionIndexes = [0] }] }] }, 10);
 
         Assert.All(commit.Topics[0].Partitions, static row => Assert.Equal(ErrorCode.UnknownTopicId, row.ErrorCode));
@@ -146,10 +146,10 @@ public sealed class GroupTests
         await using var broker = await StartAsync();
         using var client = await broker.ConnectAsync();
 
-        var heartbeat = await client.AskAsync<HeartbeatRequest, HeartbeatResponse>(new HeartbeatRequest { GroupId = Group }, 4);
-        var fetch = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var heartbeat = await client.RoundTripAsync<HeartbeatRequest, HeartbeatResponse>(new HeartbeatRequest { GroupId = Group }, 4);
+        var fetch = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
             new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 1);
-        var list = await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest(), 5);
+        var list = await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest(), 5);
 
         Assert.Equal(ErrorCode.NotCoordinator, heartbeat.ErrorCode);
 
@@ -181,56 +181,56 @@ public sealed class GroupTests
         using var client = await broker.ConnectAsync();
         await CreateTopicAsync(broker, "orders", 1);
         await FindAsync(client);
-        var joined = await client.AskAsync<JoinGroupRequest, JoinGroupResponse>(Join(), 3);
-        await client.AskAsync<SyncGroupRequest, SyncGroupResponse>(
+        var joined = await client.RoundTripAsync<JoinGroupRequest, JoinGroupResponse>(Join(), 3);
+        await client.RoundTripAsync<SyncGroupRequest, SyncGroupResponse>(
             new SyncGroupRequest { GroupId = Group, MemberId = joined.MemberId, GenerationId = 1, Assignments = [new() { MemberId = joined.MemberId, Assignment = "x"u8.ToArray() }] }, 3);
 
         for (short version = 0; version <= 6; version++)
         {
             var request = new DescribeGroupsRequest { Groups = [Group, "none"], IncludeAuthorizedOperations = version >= 3 };
-            var answer = await client.AskAsync<DescribeGroupsRequest, DescribeGroupsResponse>(request, version);
-            Assert.Equal(["Stable", "Dead"], answer.Groups.Select(static row => row.GroupState));
-            Assert.Equal([ErrorCode.None, version >= 6 ? ErrorCode.GroupIdNotFound : ErrorCode.None], answer.Groups.Select(static row => row.ErrorCode));
-            Assert.Equal("/127.0.0.1", answer.Groups[0].Members[0].ClientHost);
+            var response = await client.RoundTripAsync<DescribeGroupsRequest, DescribeGroupsResponse>(request, version);
+            Assert.Equal(["Stable", "Dead"], response.Groups.Select(static row => row.GroupState));
+            Assert.Equal([ErrorCode.None, version >= 6 ? ErrorCode.GroupIdNotFound : ErrorCode.None], response.Groups.Select(static row => row.ErrorCode));
+            Assert.Equal("/127.0.0.1", response.Groups[0].Members[0].ClientHost);
             const int All = (1 << 3) | (1 << 6) | (1 << 8) | (1 << 10) | (1 << 11);
             const int Unknown = int.MinValue;
-            if (version >= 3) Assert.Equal([All, version >= 6 ? Unknown : All], answer.Groups.Select(static row => row.AuthorizedOperations));
+            if (version >= 3) Assert.Equal([All, version >= 6 ? Unknown : All], response.Groups.Select(static row => row.AuthorizedOperations));
             await broker.Metrics.WaitForAsync(metrics => metrics.Answered.Count(static a => a.Api == ApiKey.DescribeGroups) == version + 1);
             Assert.Equal(version >= 6 ? ErrorCode.GroupIdNotFound : ErrorCode.None, broker.Metrics.Answered.Last(static a => a.Api == ApiKey.DescribeGroups).Error);
         }
 
         for (short version = 0; version <= 5; version++)
         {
-            Assert.Single((await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest(), version)).Groups);
+            Assert.Single((await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest(), version)).Groups);
         }
 
-        Assert.Empty((await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["Empty"] }, 4)).Groups);
-        Assert.Single((await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["stable"], TypesFilter = ["Classic"] }, 5)).Groups);
-        Assert.Empty((await client.AskAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { TypesFilter = ["consumer"] }, 5)).Groups);
+        Assert.Empty((await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["Empty"] }, 4)).Groups);
+        Assert.Single((await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { StatesFilter = ["stable"], TypesFilter = ["Classic"] }, 5)).Groups);
+        Assert.Empty((await client.RoundTripAsync<ListGroupsRequest, ListGroupsResponse>(new ListGroupsRequest { TypesFilter = ["consumer"] }, 5)).Groups);
         for (short version = 0; version <= 2; version++)
         {
-            var answer = await client.AskAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [Group, "none"] }, version);
-            Assert.Equal([ErrorCode.NonEmptyGroup, ErrorCode.GroupIdNotFound], answer.Results.Select(static row => row.ErrorCode));
+            var response = await client.RoundTripAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [Group, "none"] }, version);
+            Assert.Equal([ErrorCode.NonEmptyGroup, ErrorCode.GroupIdNotFound], response.Results.Select(static row => row.ErrorCode));
         }
     }
 
     [Fact]
-    public async Task Who_may_not_read_a_group_learns_nothing_of_it()
+    public async Task A_user_without_access_to_a_group_learns_nothing_of_it()
     {
         await using var broker = await StartAsync(new Denies(AclResource.Group));
         using var client = await broker.ConnectAsync();
         await CreateTopicAsync(broker, "orders", 1);
 
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<JoinGroupRequest, JoinGroupResponse>(Join(), 9)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<SyncGroupRequest, SyncGroupResponse>(new SyncGroupRequest { GroupId = Group }, 5)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<HeartbeatRequest, HeartbeatResponse>(new HeartbeatRequest { GroupId = Group }, 4)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<LeaveGroupRequest, LeaveGroupResponse>(new LeaveGroupRequest { GroupId = Group }, 5)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(8, Guid.Empty, 1), 8)).Topics[0].Partitions[0].ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<OffsetDeleteRequest, OffsetDeleteResponse>(new OffsetDeleteRequest { GroupId = Group }, 0)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3)).ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<DescribeGroupsRequest, DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [Group] }, 6)).Groups[0].ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [Group] }, 2)).Results[0].ErrorCode);
-        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(new OffsetFetchRequest { GroupId = Group, Topics = null }, 7)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<JoinGroupRequest, JoinGroupResponse>(Join(), 9)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<SyncGroupRequest, SyncGroupResponse>(new SyncGroupRequest { GroupId = Group }, 5)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<HeartbeatRequest, HeartbeatResponse>(new HeartbeatRequest { GroupId = Group }, 4)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<LeaveGroupRequest, LeaveGroupResponse>(new LeaveGroupRequest { GroupId = Group }, 5)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(Commit(8, Guid.Empty, 1), 8)).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<OffsetDeleteRequest, OffsetDeleteResponse>(new OffsetDeleteRequest { GroupId = Group }, 0)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3)).ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<DescribeGroupsRequest, DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [Group] }, 6)).Groups[0].ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<DeleteGroupsRequest, DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [Group] }, 2)).Results[0].ErrorCode);
+        Assert.Equal(ErrorCode.GroupAuthorizationFailed, (await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(new OffsetFetchRequest { GroupId = Group, Topics = null }, 7)).ErrorCode);
     }
 
     [Fact]
@@ -247,11 +247,11 @@ public sealed class GroupTests
             Topics = [new() { Name = "secret", PartitionIndexes = [0] }, new() { Name = "orders", PartitionIndexes = [0] }],
         };
 
-        var answer = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(request, 7);
+        var response = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(request, 7);
 
         Assert.Equal(
             [("secret", ErrorCode.TopicAuthorizationFailed), ("orders", ErrorCode.None)],
-            answer.Topics.Select(static topic => (topic.Name, topic.Partitions[0].ErrorCode)));
+            response.Topics.Select(static topic => (topic.Name, topic.Partitions[0].ErrorCode)));
     }
 
     private static Task<TestBroker> StartAsync(IAuthorizer? authorizer = null, int delayMs = 0) => TestBroker.StartAsync(new TestBrokerOptions
@@ -274,7 +274,7 @@ public sealed class GroupTests
     }
 
     private static async Task FindAsync(RawClient client) =>
-        Assert.Equal(ErrorCode.None, (await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3)).ErrorCode);
+        Assert.Equal(ErrorCode.None, (await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = Group }, 3)).ErrorCode);
 
     private static JoinGroupRequest Join() => new()
     {
@@ -307,12 +307,12 @@ public sealed class GroupTests
             var asked = new OffsetFetchRequest.TopicsRow { PartitionIndexes = [0] };
             if (version >= 10) asked.TopicId = id;
             else asked.Name = "orders";
-            var answer = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = [asked] }] }, version);
-            var found = answer.Groups[0].Topics[0].Partitions[0];
+            var batched = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = [asked] }] }, version);
+            var found = batched.Groups[0].Topics[0].Partitions[0];
             return (found.CommittedOffset, found.CommittedLeaderEpoch, found.Metadata);
         }
 
-        var response = await client.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(
+        var response = await client.RoundTripAsync<OffsetFetchRequest, OffsetFetchResponse>(
             new OffsetFetchRequest { GroupId = group, Topics = [new() { Name = "orders", PartitionIndexes = [0] }] }, version);
         var row = response.Topics[0].Partitions[0];
         return (row.CommittedOffset, row.CommittedLeaderEpoch, row.Metadata);

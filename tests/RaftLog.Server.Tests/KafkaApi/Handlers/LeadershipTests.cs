@@ -7,25 +7,25 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 public sealed class LeadershipTests
 {
     [Fact]
-    public async Task A_reported_leader_is_answered_with_its_epoch_and_in_sync_replicas_are_those_that_live()
+    public async Task A_reported_leader_is_returned_with_its_epoch_and_the_ISR_holds_the_live_replicas()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3, 4]);
         broker.Cluster.Report("t", 0, leader: 3, epoch: 7, inSync: [2, 3, 4]);
         broker.Cluster.Fence(4);
 
-        var answer = await MetadataAsync(broker, 13);
-        var row = Assert.Single(Assert.Single(answer.Topics).Partitions);
+        var response = await MetadataAsync(broker, 13);
+        var row = Assert.Single(Assert.Single(response.Topics).Partitions);
 
         Assert.Equal((ErrorCode.None, 3, 7), (row.ErrorCode, row.LeaderId, row.LeaderEpoch));
         Assert.Equal([2, 3, 4], row.ReplicaNodes);
         Assert.Equal([2, 3], row.IsrNodes);
         Assert.Equal([4], row.OfflineReplicas);
-        Assert.Equal([1, 2, 3], answer.Brokers.Select(static b => b.NodeId));
+        Assert.Equal([1, 2, 3], response.Brokers.Select(static b => b.NodeId));
     }
 
     [Fact]
-    public async Task A_leader_that_clients_are_not_told_of_is_no_leader_and_its_epoch_stays_known()
+    public async Task An_unadvertised_leader_counts_as_no_leader_and_its_epoch_stays_known()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
@@ -81,7 +81,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task A_deposed_leader_that_has_not_heard_of_it_names_its_successor()
+    public async Task A_leader_deposed_without_knowing_it_names_its_successor()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [1]);
@@ -115,7 +115,7 @@ public sealed class LeadershipTests
     }
 
     [Fact]
-    public async Task An_answer_that_waited_behind_others_names_the_leaders_of_the_moment_it_leaves()
+    public async Task A_response_that_waited_behind_others_names_the_leaders_of_the_moment_it_leaves()
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
@@ -132,7 +132,7 @@ public sealed class LeadershipTests
         await client.SendAsync(fetch, 16);
 
         // By the time another connection has had an answer, those above have been worked on.
-        await other.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+        await other.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
         broker.Cluster.Report("t", 0, leader: 3, epoch: 2);
         broker.Cluster.ReleaseDecisions();
 
@@ -160,25 +160,25 @@ public sealed class LeadershipTests
     [Theory]
     [InlineData(9, false)]
     [InlineData(10, true)]
-    public async Task A_producer_at_the_wrong_broker_is_told_the_right_one(short version, bool isTold)
+    public async Task A_producer_at_the_wrong_broker_is_redirected_to_the_leader(short version, bool isTold)
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
         broker.Cluster.Report("t", 0, leader: 3, epoch: 9);
         using var client = await broker.ConnectAsync();
 
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), version);
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), version);
 
-        var row = answer.Only();
+        var row = response.Only();
         Assert.Equal(ErrorCode.NotLeaderOrFollower, row.ErrorCode);
         Assert.Equal(isTold ? (3, 9) : (-1, -1), (row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
-        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], answer.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
+        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
     }
 
     [Theory]
     [InlineData(15, false)]
     [InlineData(16, true)]
-    public async Task A_consumer_at_the_wrong_broker_is_told_the_right_one(short version, bool isTold)
+    public async Task A_consumer_at_the_wrong_broker_is_redirected_to_the_leader(short version, bool isTold)
     {
         await using var broker = await StartAsync();
         broker.Cluster.CreateOn("t", [2, 3]);
@@ -187,12 +187,12 @@ public sealed class LeadershipTests
         var request = Batches.Fetch("t", 0, 0);
         request.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
 
-        var answer = await client.AskAsync<FetchRequest, FetchResponse>(request, version);
+        var response = await client.RoundTripAsync<FetchRequest, FetchResponse>(request, version);
 
-        var row = answer.Only();
+        var row = response.Only();
         Assert.Equal(ErrorCode.NotLeaderOrFollower, row.ErrorCode);
         Assert.Equal(isTold ? (3, 9) : (-1, -1), (row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
-        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], answer.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
+        Assert.Equal(isTold ? [(3, "broker3.test", 19093)] : [], response.NodeEndpoints.Select(static n => (n.NodeId, n.Host, n.Port)));
     }
 
     [Fact]
@@ -205,8 +205,8 @@ public sealed class LeadershipTests
         var fetch = Batches.Fetch("t", 0, 0);
         fetch.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
 
-        var produced = await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
-        var fetched = await client.AskAsync<FetchRequest, FetchResponse>(fetch, 16);
+        var produced = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var fetched = await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 16);
 
         Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (produced.Only().ErrorCode, produced.Only().CurrentLeader.LeaderId, produced.Only().CurrentLeader.LeaderEpoch));
         Assert.Equal((ErrorCode.NotLeaderOrFollower, -1, -1), (fetched.Only().ErrorCode, fetched.Only().CurrentLeader.LeaderId, fetched.Only().CurrentLeader.LeaderEpoch));
@@ -226,7 +226,7 @@ public sealed class LeadershipTests
         fetch.Topics[0].TopicId = broker.Cluster.Image.TopicsByName["t"].Id;
         fetch.Topics[0].Partitions[0].CurrentLeaderEpoch = epoch - 1;
 
-        var row = (await client.AskAsync<FetchRequest, FetchResponse>(fetch, 16)).Only();
+        var row = (await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 16)).Only();
 
         Assert.Equal((ErrorCode.FencedLeaderEpoch, 1, epoch), (row.ErrorCode, row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch));
     }
@@ -242,10 +242,10 @@ public sealed class LeadershipTests
         broker.Cluster.Fence(3);
         using var client = await broker.ConnectAsync();
 
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of("a")), 10);
 
-        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), (answer.Only().ErrorCode, answer.Only().CurrentLeader.LeaderId));
-        Assert.Empty(answer.NodeEndpoints);
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), (response.Only().ErrorCode, response.Only().CurrentLeader.LeaderId));
+        Assert.Empty(response.NodeEndpoints);
     }
 
     private static async Task<TestBroker> StartAsync()
@@ -263,7 +263,7 @@ public sealed class LeadershipTests
     private static async Task<MetadataResponse> MetadataAsync(TestBroker broker, short version)
     {
         using var client = await broker.ConnectAsync();
-        return await client.AskAsync<MetadataRequest, MetadataResponse>(
+        return await client.RoundTripAsync<MetadataRequest, MetadataResponse>(
             new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = "t" }] }, version);
     }
 }

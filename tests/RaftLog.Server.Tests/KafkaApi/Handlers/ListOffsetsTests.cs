@@ -25,10 +25,10 @@ public sealed class ListOffsetsTests
         await client.ProduceAsync("t", new RecordBatchBuilder().Append(100, default, "a"u8).Append(900, default, "b"u8).ToArray());
         await client.ProduceAsync("t", new RecordBatchBuilder().Append(500, default, "c"u8).ToArray());
 
-        var answer = await AskAsync(client, 11, ("t", 0, timestamp));
+        var response = await AskAsync(client, 11, ("t", 0, timestamp));
 
-        Assert.Equal((ErrorCode.None, offset, found), (answer[0].ErrorCode, answer[0].Offset, answer[0].Timestamp));
-        Assert.Equal(offset < 0 ? -1 : broker.PartitionOf("t").Status.LeaderEpoch.Value, answer[0].LeaderEpoch);
+        Assert.Equal((ErrorCode.None, offset, found), (response[0].ErrorCode, response[0].Offset, response[0].Timestamp));
+        Assert.Equal(offset < 0 ? -1 : broker.PartitionOf("t").Status.LeaderEpoch.Value, response[0].LeaderEpoch);
     }
 
     [Theory]
@@ -47,20 +47,20 @@ public sealed class ListOffsetsTests
     }
 
     [Fact]
-    public async Task A_partition_asked_about_twice_is_an_invalid_request_and_the_others_are_answered()
+    public async Task A_partition_asked_about_twice_is_an_invalid_request_and_the_others_get_responses()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
-        var answer = await AskAsync(client, 5, ("t", 0, -1), ("t", 0, -2), ("t", 1, -1), ("t", 9, -1), ("none", 0, -1));
+        var response = await AskAsync(client, 5, ("t", 0, -1), ("t", 0, -2), ("t", 1, -1), ("t", 9, -1), ("none", 0, -1));
 
         Assert.Equal(
             [
                 ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None, ErrorCode.UnknownTopicOrPartition,
                 ErrorCode.UnknownTopicOrPartition,
             ],
-            answer.Select(static row => row.ErrorCode));
+            response.Select(static row => row.ErrorCode));
     }
 
     [Fact]
@@ -96,8 +96,8 @@ public sealed class ListOffsetsTests
                     },
                 ],
             };
-            var answer = await client.AskAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(request, 4);
-            var row = answer.Topics[0].Partitions[0];
+            var response = await client.RoundTripAsync<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(request, 4);
+            var row = response.Topics[0].Partitions[0];
             return (row.ErrorCode, row.LeaderEpoch, row.EndOffset);
         }
     }
@@ -117,7 +117,7 @@ public sealed class ListOffsetsTests
                 }),
             ],
         };
-        var response = await client.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(request, version);
+        var response = await client.RoundTripAsync<ListOffsetsRequest, ListOffsetsResponse>(request, version);
         return [.. response.Topics.SelectMany(static topic => topic.Partitions)];
     }
 }

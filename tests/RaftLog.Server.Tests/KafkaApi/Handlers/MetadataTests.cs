@@ -12,7 +12,7 @@ public sealed class MetadataTests
         await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Authorizer = authorizer });
         using var client = await broker.ConnectAsync();
 
-        var response = await client.AskAsync<MetadataRequest, MetadataResponse>(new() { IncludeClusterAuthorizedOperations = true }, 10);
+        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { IncludeClusterAuthorizedOperations = true }, 10);
 
         Assert.Equal(0, response.ClusterAuthorizedOperations);
     }
@@ -32,18 +32,18 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task Brokers_are_told_by_the_listener_the_request_came_in_on()
+    public async Task Brokers_are_advertised_for_the_listener_that_received_the_request()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", partitions: 2);
 
-        var answer = await AskAsync(client, Named("t"), 13);
+        var response = await AskAsync(client, Named("t"), 13);
 
-        var only = Assert.Single(answer.Brokers);
+        var only = Assert.Single(response.Brokers);
         Assert.Equal((1, "broker.test", 19092, "r1"), (only.NodeId, only.Host, only.Port, only.Rack));
-        Assert.Equal((broker.Cluster.ClusterId, 1), (answer.ClusterId, answer.ControllerId));
-        var topic = Assert.Single(answer.Topics);
+        Assert.Equal((broker.Cluster.ClusterId, 1), (response.ClusterId, response.ControllerId));
+        var topic = Assert.Single(response.Topics);
         Assert.NotEqual(Guid.Empty, topic.TopicId);
         Assert.Equal(int.MinValue, topic.TopicAuthorizedOperations);
         Assert.All(topic.Partitions, row =>
@@ -98,7 +98,7 @@ public sealed class MetadataTests
     }
 
     [Fact]
-    public async Task A_broker_that_creates_nothing_by_itself_answers_unknown_topic()
+    public async Task A_broker_without_auto_creation_returns_unknown_topic()
     {
         var options = new TestBrokerOptions { Configs = new() { ["auto.create.topics.enable"] = "false" } };
         await using var broker = await TestBroker.StartAsync(options);
@@ -132,10 +132,10 @@ public sealed class MetadataTests
             Topics = [new MetadataRequest.Topic { TopicId = topic.Id, Name = null }, new MetadataRequest.Topic { TopicId = Guid.NewGuid(), Name = null }],
         };
 
-        var answer = await AskAsync(client, request, 12);
+        var response = await AskAsync(client, request, 12);
 
-        Assert.Equal(["t", null], answer.Topics.Select(static row => row.Name));
-        Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicId], answer.Topics.Select(static row => row.ErrorCode));
+        Assert.Equal(["t", null], response.Topics.Select(static row => row.Name));
+        Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicId], response.Topics.Select(static row => row.ErrorCode));
     }
 
     [Fact]
@@ -162,5 +162,5 @@ public sealed class MetadataTests
     private static IEnumerable<string?> Names(MetadataResponse response) => response.Topics.Select(static topic => topic.Name);
 
     private static Task<MetadataResponse> AskAsync(RawClient client, MetadataRequest request, short version) =>
-        client.AskAsync<MetadataRequest, MetadataResponse>(request, version);
+        client.RoundTripAsync<MetadataRequest, MetadataResponse>(request, version);
 }

@@ -16,7 +16,7 @@ public sealed class ProduceDeadlineTests
     private static readonly ProduceOutcome Ok = new(ProduceStatus.Ok, new Offset(7), -1, Offset.Zero, new NodeId(1), new Term(1));
 
     [Fact]
-    public async Task A_batch_that_is_not_committed_in_time_is_answered_and_what_comes_later_is_dropped()
+    public async Task A_batch_that_is_not_committed_in_time_gets_a_response_and_its_late_result_is_dropped()
     {
         var time = new FakeTimeProvider();
         using var wheel = new DeadlineWheel(time);
@@ -35,7 +35,7 @@ public sealed class ProduceDeadlineTests
     }
 
     [Fact]
-    public async Task An_answer_in_time_leaves_no_deadline_behind()
+    public async Task A_response_in_time_leaves_no_deadline_behind()
     {
         using var wheel = new DeadlineWheel(new FakeTimeProvider());
         await using var broker = await TestBroker.StartAsync();
@@ -50,7 +50,7 @@ public sealed class ProduceDeadlineTests
     }
 
     [Fact]
-    public async Task Nothing_is_answered_while_the_handler_is_still_posting()
+    public async Task No_response_is_sent_while_the_handler_is_still_posting()
     {
         using var wheel = new DeadlineWheel(new FakeTimeProvider());
         await using var broker = await TestBroker.StartAsync();
@@ -73,8 +73,8 @@ public sealed class ProduceDeadlineTests
         for (var i = 1; i < partitions; i++) request.TopicData[0].PartitionData.Add(new ProduceRequest.PartitionProduceData { Index = i });
         var services = broker.Handlers;
         var dependencies = new ProduceDependencies(wheel, services.Metrics, services.Taps, services.DecompressedBytesMax);
-        var answers = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services.Leadership, services.Partitions, services.Cluster.SelfId);
-        return (new ProduceOperation(context, AckLevel.Quorum, answers, dependencies), queue);
+        var responses = new ProduceResponseBuilder(request, 9, TestClusterMetadata.Listener, services.Leadership, services.Partitions, services.Cluster.SelfId);
+        return (new ProduceOperation(context, AckLevel.Quorum, responses, dependencies), queue);
     }
 
     private sealed class CollectingQueue : IResponseQueue

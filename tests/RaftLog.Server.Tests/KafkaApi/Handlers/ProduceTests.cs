@@ -20,14 +20,14 @@ public sealed class ProduceTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
-        var answer = await client.ProduceAsync("t", Batches.Of("x"), acks);
+        var response = await client.ProduceAsync("t", Batches.Of("x"), acks);
 
-        Assert.Equal((ErrorCode.InvalidRequiredAcks, -1L), (answer.ErrorCode, answer.BaseOffset));
+        Assert.Equal((ErrorCode.InvalidRequiredAcks, -1L), (response.ErrorCode, response.BaseOffset));
         Assert.Equal(0, broker.PartitionOf("t").Status.LogEndOffset.Value);
     }
 
     [Fact]
-    public async Task Each_partition_is_answered_for_itself_and_in_the_order_asked()
+    public async Task Each_partition_gets_a_response_for_itself_and_in_the_order_asked()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -46,17 +46,17 @@ public sealed class ProduceTests
             ],
         };
 
-        var answer = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 10);
+        var response = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 10);
 
-        Assert.Equal(["t", "none"], answer.Responses.Select(static topic => topic.Name));
-        Assert.Equal([1, 7, 0, 0, 0], answer.Responses[0].PartitionResponses.Select(static row => row.Index));
+        Assert.Equal(["t", "none"], response.Responses.Select(static topic => topic.Name));
+        Assert.Equal([1, 7, 0, 0, 0], response.Responses[0].PartitionResponses.Select(static row => row.Index));
         Assert.Equal(
             [
                 ErrorCode.NotLeaderOrFollower, ErrorCode.UnknownTopicOrPartition, ErrorCode.None, ErrorCode.CorruptMessage,
                 ErrorCode.InvalidRecord,
             ],
-            answer.Responses[0].PartitionResponses.Select(static row => row.ErrorCode));
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, answer.Responses[1].PartitionResponses[0].ErrorCode);
+            response.Responses[0].PartitionResponses.Select(static row => row.ErrorCode));
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, response.Responses[1].PartitionResponses[0].ErrorCode);
     }
 
     /// <summary>The first is most of its frame and keeps it; the others share theirs and are copied.</summary>
@@ -75,34 +75,34 @@ public sealed class ProduceTests
             TimeoutMs = 20_000,
             TopicData = [Topic("t", (0, Batches.Of(values[1])), (1, Batches.Of(values[2])), (0, Batches.Of(values[3])))],
         };
-        await client.AskAsync<ProduceRequest, ProduceResponse>(together, 9);
+        await client.RoundTripAsync<ProduceRequest, ProduceResponse>(together, 9);
         await client.ProduceAsync("t", Batches.Of(values[4]), partition: 1);
 
         Assert.Equal([values[0], values[1], values[3]], await ReadAsync(0));
         Assert.Equal([values[2], values[4]], await ReadAsync(1));
 
         async Task<List<string>> ReadAsync(int partition) =>
-            (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11)).Only().Values();
+            (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", partition, 0), 11)).Only().Values();
     }
 
     [Fact]
-    public async Task What_was_sent_behind_a_batch_that_came_before_its_partition_was_there_is_not_taken_before_it()
+    public async Task Batches_behind_one_that_arrived_before_its_partition_existed_do_not_overtake_it()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
 
         broker.Hide("t", 0);
-        var answers = new List<ErrorCode> { await SendAsync(0) };
+        var responses = new List<ErrorCode> { await SendAsync(0) };
         broker.Show("t", 0);
-        answers.AddRange([await SendAsync(1), await SendAsync(0), await SendAsync(1)]);
+        responses.AddRange([await SendAsync(1), await SendAsync(0), await SendAsync(1)]);
 
-        Assert.Equal([ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, ErrorCode.None, ErrorCode.None], answers);
+        Assert.Equal([ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, ErrorCode.None, ErrorCode.None], responses);
 
         async Task<ErrorCode> SendAsync(int sequence)
         {
             var batch = Batches.Of(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 0, BaseSequence = sequence }, $"{sequence}");
-            return (await client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10)).Only().ErrorCode;
+            return (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, batch), 10)).Only().ErrorCode;
         }
     }
 
@@ -147,11 +147,11 @@ public sealed class ProduceTests
         var plain = Batches.Produce("t", 0, Batches.Of("x"));
         plain.TransactionalId = "tx";
 
-        var accepted = (await client.AskAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
-        var refused = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
+        var accepted = (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(plain, 9)).Only();
+        var rejected = await client.ProduceAsync("t", Batches.Of(transactional, "x"));
 
-        Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, refused.ErrorCode));
-        Assert.StartsWith("A transactional batch requires a transactional id", refused.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal((ErrorCode.None, ErrorCode.TransactionalIdAuthorizationFailed), (accepted.ErrorCode, rejected.ErrorCode));
+        Assert.StartsWith("A transactional batch requires a transactional id", rejected.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -163,16 +163,16 @@ public sealed class ProduceTests
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 8; i++) batch.Append(1, i % 2 == 0 ? NullableBytes.Null : new NullableBytes("k"u8), "v"u8);
 
-        var answer = await client.ProduceAsync("t", batch.ToArray());
+        var response = await client.ProduceAsync("t", batch.ToArray());
 
-        Assert.Equal(ErrorCode.InvalidRecord, answer.ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRecord, response.ErrorCode);
         Assert.StartsWith(
             "One or more records have been rejected due to 4 record errors in total, and only showing the first three errors at most: [RecordError(batchIndex=0, ",
-            answer.ErrorMessage,
+            response.ErrorMessage,
             StringComparison.Ordinal);
-        Assert.Equal([0, 2, 4, 6], answer.RecordErrors.Select(static error => error.BatchIndex));
+        Assert.Equal([0, 2, 4, 6], response.RecordErrors.Select(static error => error.BatchIndex));
         Assert.All(
-            answer.RecordErrors,
+            response.RecordErrors,
             static error => Assert.Equal("Compacted topic cannot accept message without key in topic partition t-0", error.BatchIndexErrorMessage));
     }
 
@@ -185,16 +185,16 @@ public sealed class ProduceTests
         var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
         var batch = new RecordBatchBuilder().Append(nowMs, default, "v"u8).Append(nowMs, "k"u8, "v"u8).Append(5, "k"u8, "v"u8).ToArray();
 
-        var answer = await client.ProduceAsync("t", batch);
+        var response = await client.ProduceAsync("t", batch);
 
         Assert.Equal(
-            (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"), (answer.ErrorCode, answer.ErrorMessage));
-        Assert.Equal([0, 2], answer.RecordErrors.Select(static error => error.BatchIndex));
-        Assert.StartsWith("Timestamp 5 of message with offset 2 is out of range. ", answer.RecordErrors[1].BatchIndexErrorMessage, StringComparison.Ordinal);
+            (ErrorCode.InvalidTimestamp, "One or more records have been rejected due to invalid timestamp"), (response.ErrorCode, response.ErrorMessage));
+        Assert.Equal([0, 2], response.RecordErrors.Select(static error => error.BatchIndex));
+        Assert.StartsWith("Timestamp 5 of message with offset 2 is out of range. ", response.RecordErrors[1].BatchIndexErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task An_answer_names_ten_thousand_bad_records_and_counts_them_all()
+    public async Task A_response_names_ten_thousand_bad_records_and_counts_them_all()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -202,27 +202,27 @@ public sealed class ProduceTests
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 10_001; i++) batch.Append(1, default, default);
 
-        var answer = await client.ProduceAsync("t", batch.ToArray());
+        var response = await client.ProduceAsync("t", batch.ToArray());
 
-        Assert.Equal(10_000, answer.RecordErrors.Count);
-        Assert.Contains("due to 10001 record errors", answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(10_000, response.RecordErrors.Count);
+        Assert.Contains("due to 10001 record errors", response.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(0, 3)]
     [InlineData(5, 5)]
     [InlineData(10_000, 9)]
-    public void Texts_about_bad_records_are_made_for_as_many_as_the_answer_has_room_for(int room, int made)
+    public void Texts_about_bad_records_are_made_for_as_many_as_the_response_has_room_for(int room, int made)
     {
         var batch = new RecordBatchBuilder();
         for (var i = 0; i < 9; i++) batch.Append(1, default, default);
         var rules = new BatchValidationRules { BatchBytesMax = 1 << 20, DecompressedBytesMax = 1 << 20, RequireKeys = true };
 
-        var refusal = BatchRejection.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
+        var rejection = BatchRejection.Of(BatchValidationResult.KeyMissing, batch.ToArray(), rules, new TopicPartition("t", 0), room);
 
-        Assert.Equal(made, refusal.RecordErrors.Count);
-        Assert.Contains("due to 9 record errors", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("batchIndex=2", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(made, rejection.RecordErrors.Count);
+        Assert.Contains("due to 9 record errors", rejection.Message, StringComparison.Ordinal);
+        Assert.Contains("batchIndex=2", rejection.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -236,25 +236,25 @@ public sealed class ProduceTests
         linked[RecordBatchHeader.Bytes + 6] = (byte)(XXH32.DigestOf(linked.AsSpan(RecordBatchHeader.Bytes + 4, 2)) >> 8);
         BinaryPrimitives.WriteUInt32BigEndian(linked.AsSpan(17), RecordBatch.ComputeCrc(linked));
 
-        var answer = await client.ProduceAsync("t", linked);
+        var response = await client.ProduceAsync("t", linked);
 
-        Assert.Equal(ErrorCode.UnknownServerError, answer.ErrorCode);
-        Assert.Contains("independent blocks", answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.UnknownServerError, response.ErrorCode);
+        Assert.Contains("independent blocks", response.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Log_append_time_is_stamped_and_told()
+    public async Task Log_append_time_is_stamped_and_reported()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t", 1, ("message.timestamp.type", "LogAppendTime"));
 
-        var answer = await client.ProduceAsync("t", new RecordBatchBuilder().Append(5, default, "v"u8).ToArray());
-        var fetched = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        var response = await client.ProduceAsync("t", new RecordBatchBuilder().Append(5, default, "v"u8).ToArray());
+        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
 
-        Assert.InRange(answer.LogAppendTimeMs, 1_600_000_000_000, long.MaxValue);
+        Assert.InRange(response.LogAppendTimeMs, 1_600_000_000_000, long.MaxValue);
         var header = new RecordBatchHeader(fetched.Records.Bytes.Span);
-        Assert.Equal((TimestampType.LogAppendTime, answer.LogAppendTimeMs), (header.TimestampType, header.MaxTimestamp));
+        Assert.Equal((TimestampType.LogAppendTime, response.LogAppendTimeMs), (header.TimestampType, header.MaxTimestamp));
         Assert.Equal(["v"], fetched.Values());
     }
 
@@ -266,7 +266,7 @@ public sealed class ProduceTests
         await client.CreateTopicAsync("t", 1, ("compression.type", "gzip"));
 
         await client.ProduceAsync("t", Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "a", "b"));
-        var fetched = (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
+        var fetched = (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 11)).Only();
 
         Assert.Equal(CompressionCodec.Gzip, new RecordBatchHeader(fetched.Records.Bytes.Span).Codec);
         Assert.Equal(["a", "b"], fetched.Values());
@@ -280,8 +280,8 @@ public sealed class ProduceTests
         await client.CreateTopicAsync("t");
         var request = Batches.Produce("t", 0, Batches.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "a"));
 
-        var old = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 6);
-        var current = await client.AskAsync<ProduceRequest, ProduceResponse>(request, 7);
+        var old = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 6);
+        var current = await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 7);
 
         Assert.Equal(ErrorCode.UnsupportedCompressionType, old.Only().ErrorCode);
         Assert.Equal(ErrorCode.None, current.Only().ErrorCode);
@@ -293,7 +293,7 @@ public sealed class ProduceTests
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("t");
-        var init = await client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
+        var init = await client.RoundTripAsync<InitProducerIdRequest, InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null }, 4);
 
         byte[] Batch(int sequence) => Batches.Of(
             new RecordBatchOptions { ProducerId = init.ProducerId, ProducerEpoch = init.ProducerEpoch, BaseSequence = sequence }, "a", "b");
@@ -302,7 +302,7 @@ public sealed class ProduceTests
         Assert.Equal(2, (await client.ProduceAsync("t", Batch(2))).BaseOffset);
         Assert.Equal(0, (await client.ProduceAsync("t", Batch(0))).BaseOffset);
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, (await client.ProduceAsync("t", Batch(9))).ErrorCode);
-        var producers = await client.AskAsync<DescribeProducersRequest, DescribeProducersResponse>(
+        var producers = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(
             new DescribeProducersRequest { Topics = [new DescribeProducersRequest.TopicRequest { Name = "t", PartitionIndexes = [0] }] }, 0);
         var producer = Assert.Single(producers.Topics[0].Partitions[0].ActiveProducers);
         Assert.Equal((init.ProducerId, 3), (producer.ProducerId, producer.LastSequence));
@@ -336,12 +336,12 @@ public sealed class ProduceTests
         var unknown = Batches.Produce("", 0, Batches.Of("x"));
         unknown.TopicData[0].TopicId = Guid.NewGuid();
 
-        Assert.Equal(ErrorCode.None, (await client.AskAsync<ProduceRequest, ProduceResponse>(known, 13)).Only().ErrorCode);
-        Assert.Equal(ErrorCode.UnknownTopicId, (await client.AskAsync<ProduceRequest, ProduceResponse>(unknown, 13)).Only().ErrorCode);
+        Assert.Equal(ErrorCode.None, (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(known, 13)).Only().ErrorCode);
+        Assert.Equal(ErrorCode.UnknownTopicId, (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(unknown, 13)).Only().ErrorCode);
     }
 
     [Fact]
-    public async Task What_a_request_borrowed_is_given_back()
+    public async Task Buffers_borrowed_by_a_request_are_returned()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers;
 public sealed class ReadCommittedTests
 {
     [Fact]
-    public async Task A_reader_waits_at_an_open_transaction_until_its_marker_and_is_told_what_was_aborted()
+    public async Task A_reader_waits_at_an_open_transaction_until_its_marker_and_receives_the_aborted_transactions()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -42,7 +42,7 @@ public sealed class ReadCommittedTests
             Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1, CurrentLeaderEpoch = -1 }] }],
         };
 
-        var response = await client.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(request, 7);
+        var response = await client.RoundTripAsync<ListOffsetsRequest, ListOffsetsResponse>(request, 7);
 
         Assert.Equal(latest, response.Topics[0].Partitions[0].Offset);
     }
@@ -61,7 +61,7 @@ public sealed class ReadCommittedTests
         async Task<(long TransactionStart, int CoordinatorEpoch)> DescribeAsync()
         {
             var request = new DescribeProducersRequest { Topics = [new() { Name = "t", PartitionIndexes = [0] }] };
-            var response = await client.AskAsync<DescribeProducersRequest, DescribeProducersResponse>(request, 0);
+            var response = await client.RoundTripAsync<DescribeProducersRequest, DescribeProducersResponse>(request, 0);
             var producer = Assert.Single(response.Topics[0].Partitions[0].ActiveProducers);
             return (producer.CurrentTxnStartOffset, producer.CoordinatorEpoch);
         }

@@ -145,10 +145,10 @@ public sealed class RequestCostTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync(name, Partitions);
         await client.ProduceAsync(name, Batches.Of("x"));
-        await client.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name }, 3);
-        await client.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name, KeyType = 1 }, 3);
+        await client.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name }, 3);
+        await client.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { Key = name, KeyType = 1 }, 3);
         var offsets = Enumerable.Range(0, Partitions).Select(static index => new OffsetCommitRequest.Partition { PartitionIndex = index, CommittedMetadata = new('m', 1000) });
-        var committed = await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(new() { GroupId = name, Topics = [new() { Name = name, Partitions = [.. offsets] }] }, 8);
+        var committed = await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(new() { GroupId = name, Topics = [new() { Name = name, Partitions = [.. offsets] }] }, 8);
         Assert.Equal(ErrorCode.None, committed.Topics[0].Partitions[0].ErrorCode);
         return broker;
     }

@@ -37,9 +37,9 @@ public sealed class RequestLimitTests
         foreach (var name in names) fetch.Topics.Add(new() { Topic = name, Partitions = [new()] });
         var metadata = new MetadataRequest { AllowAutoTopicCreation = false, Topics = names.ConvertAll(static name => new MetadataRequest.Topic { Name = name }) };
 
-        Assert.Equal(names.Count, (await client.AskAsync<OffsetCommitRequest, OffsetCommitResponse>(commit, 8)).Topics.Count);
-        Assert.Equal(names.Count, (await client.AskAsync<FetchRequest, FetchResponse>(fetch, 12)).Responses.Count);
-        Assert.Equal(names.Count, (await client.AskAsync<MetadataRequest, MetadataResponse>(metadata, 12)).Topics.Count);
+        Assert.Equal(names.Count, (await client.RoundTripAsync<OffsetCommitRequest, OffsetCommitResponse>(commit, 8)).Topics.Count);
+        Assert.Equal(names.Count, (await client.RoundTripAsync<FetchRequest, FetchResponse>(fetch, 12)).Responses.Count);
+        Assert.Equal(names.Count, (await client.RoundTripAsync<MetadataRequest, MetadataResponse>(metadata, 12)).Topics.Count);
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class RequestLimitTests
 
         for (var requests = 1; requests <= 2; requests++)
         {
-            await client.AskAsync(ApiKey.Metadata, new MetadataRequest { Topics = [new() { Name = "a" }, new() { Name = "b" }] }, 12);
+            await client.RoundTripAsync(ApiKey.Metadata, new MetadataRequest { Topics = [new() { Name = "a" }, new() { Name = "b" }] }, 12);
             Assert.Equal(requests, broker.Cluster.Image.TopicsByName.Count);
         }
     }
@@ -70,8 +70,8 @@ public sealed class RequestLimitTests
             ],
         };
 
-        var configs = await client.AskAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
-        var groups = await client.AskAsync<DescribeGroupsRequest, DescribeGroupsResponse>(new() { Groups = ["b", "a", "b"] }, 5);
+        var configs = await client.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, 4);
+        var groups = await client.RoundTripAsync<DescribeGroupsRequest, DescribeGroupsResponse>(new() { Groups = ["b", "a", "b"] }, 5);
 
         Assert.Equal(2, Assert.Single(configs.Results).Configs.Count);
         Assert.Equal(["b", "a"], groups.Groups.Select(static group => group.GroupId));

@@ -35,7 +35,7 @@ public sealed class StaleMetadataTests
 
         for (var i = 0; i < 2; i++)
         {
-            var response = await client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "group" }, 3);
+            var response = await client.RoundTripAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "group" }, 3);
             Assert.Equal(ErrorCode.CoordinatorNotAvailable, response.ErrorCode);
             _time.Advance(StaleMetadata.CloseAfter);
         }
@@ -61,7 +61,7 @@ public sealed class StaleMetadataTests
 
     private static async Task<MetadataResponse.Partition> PartitionAsync(RawClient client, string topic)
     {
-        var response = await client.AskAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = topic }] }, 13);
+        var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [new MetadataRequest.Topic { Name = topic }] }, 13);
         return Assert.Single(Assert.Single(response.Topics).Partitions);
     }
 

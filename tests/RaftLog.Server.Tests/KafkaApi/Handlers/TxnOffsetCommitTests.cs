@@ -62,7 +62,7 @@ public sealed class TxnOffsetCommitTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_wrong_with_a_request_is_said_for_each_partition_and_the_rest_counts()
+    public async Task Request_errors_are_reported_per_partition_and_the_rest_is_applied()
     {
         await _producer.SendAsync(1);
 

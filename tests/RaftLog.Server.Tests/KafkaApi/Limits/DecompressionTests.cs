@@ -16,7 +16,7 @@ public sealed class DecompressionTests
         var batches = request.TopicData[0].PartitionData;
         batches.AddRange(Enumerable.Repeat(batches[0], 49));
 
-        var rows = (await client.AskAsync<ProduceRequest, ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
+        var rows = (await client.RoundTripAsync<ProduceRequest, ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
 
         Assert.Equal(21, rows.Count(static row => row.ErrorCode == ErrorCode.None));
         Assert.Equal(ErrorCode.MessageTooLarge, rows[^1].ErrorCode);

@@ -36,5 +36,5 @@ public sealed class ResponseMemoryTests
     }
 
     private static async Task<FetchResponse.PartitionData> FetchAsync(RawClient client, long offset) =>
-        (await client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000), 11)).Only();
+        (await client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, offset, maxWaitMs: 3_600_000), 11)).Only();
 }

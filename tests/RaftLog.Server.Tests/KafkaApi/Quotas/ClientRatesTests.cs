@@ -33,7 +33,7 @@ public sealed class ClientRatesTests
     }
 
     [Fact]
-    public void Whom_no_entity_is_for_has_no_quota()
+    public void A_client_that_matches_no_entity_has_no_quota()
     {
         var rates = Of((new(Alice, null, null), 1), (new(null, App, null), 2));
 

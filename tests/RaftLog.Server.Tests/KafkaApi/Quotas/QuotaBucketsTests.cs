@@ -6,7 +6,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Quotas;
 public sealed class QuotaBucketsTests
 {
     [Fact]
-    public void Names_that_strangers_make_up_do_not_fill_the_memory()
+    public void Names_from_unauthenticated_clients_use_bounded_memory()
     {
         var buckets = new QuotaBuckets();
         for (var i = 0; i < 2 * QuotaBuckets.CountMax; i++) Take(buckets, i, at: 0);

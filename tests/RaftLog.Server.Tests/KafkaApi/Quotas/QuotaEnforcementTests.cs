@@ -20,7 +20,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _broker.DisposeAsync();
 
     [Fact]
-    public async Task A_producer_over_its_rate_is_answered_at_once_and_not_heard_for_as_long_as_it_is_told()
+    public async Task A_producer_over_its_quota_gets_an_immediate_response_and_is_muted_for_the_throttle_time()
     {
         using var client = await ConnectAsync("t");
         await SetAsync(Everybody, QuotaKeys.ProducerByteRate, 100);
@@ -87,7 +87,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
             left = TimeSpan.Zero;
             return false;
         };
-        var slow = await client.AskAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = "t" }] }, 9);
+        var slow = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = "t" }] }, 9);
 
         // The clock is not moved again: that would count as the time of sending this answer.
         Assert.InRange(slow.ThrottleTimeMs, 500, 501);
@@ -129,16 +129,16 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
         // The second may be larger than what is left, the third comes too late, and what fails or is only looked at takes nothing.
         var request = new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [New("a", 9), New("a!", 9), New("b", 5), New("c", 1)] };
         request.ValidateOnly = true;
-        Assert.Equal(0, (await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7)).ThrottleTimeMs);
+        Assert.Equal(0, (await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7)).ThrottleTimeMs);
         request.ValidateOnly = false;
         request.Topics.RemoveAt(1);
-        var strict = await client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
+        var strict = await client.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
         Assert.Equal([ErrorCode.None, ErrorCode.None, ErrorCode.ThrottlingQuotaExceeded], strict.Topics.Select(static row => row.ErrorCode));
         Assert.Equal(4_000, strict.ThrottleTimeMs);
 
         _time.Advance(TimeSpan.FromSeconds(4));
         var deletion = new DeleteTopicsRequest { TimeoutMs = 10_000, TopicNames = ["a", "b"] };
-        var lax = await client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(deletion, 4);
+        var lax = await client.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(deletion, 4);
         Assert.All(lax.Responses, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
         Assert.Equal(14_000, lax.ThrottleTimeMs);
         await AssertMutedForAsync(client, TimeSpan.FromSeconds(14));
@@ -149,7 +149,7 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
     {
         using var client = await ConnectAsync();
         await SetAsync(Everybody, QuotaKeys.ControllerMutationRate, 1);
-        Task AskForAsync(string topic) => client.AskAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true }, 9);
+        Task AskForAsync(string topic) => client.RoundTripAsync<MetadataRequest, MetadataResponse>(new() { Topics = [new() { Name = topic }], AllowAutoTopicCreation = true }, 9);
 
         _broker.Cluster.Unavailable = ErrorCode.NotController;
         for (var i = 0; i < 20; i++) await AskForAsync("t0");
@@ -181,12 +181,12 @@ public sealed class QuotaEnforcementTests : IAsyncLifetime
 
     private static CreateTopicsRequest.CreatableTopic New(string name, int partitions) => new() { Name = name, NumPartitions = partitions, ReplicationFactor = 1 };
 
-    private static Task<ApiVersionsResponse> AskAsync(RawClient client) => client.AskAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+    private static Task<ApiVersionsResponse> AskAsync(RawClient client) => client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
 
     private static Task<ProduceResponse> ProduceAsync(RawClient client, int bytes) =>
-        client.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of(new string('x', bytes))), 9);
+        client.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("t", 0, Batches.Of(new string('x', bytes))), 9);
 
-    private static Task<FetchResponse> FetchAsync(RawClient client) => client.AskAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12);
+    private static Task<FetchResponse> FetchAsync(RawClient client) => client.RoundTripAsync<FetchRequest, FetchResponse>(Batches.Fetch("t", 0, 0), 12);
 
     /// <summary>A connection that the broker has begun to serve, and a topic when one is named.</summary>
     private async Task<RawClient> ConnectAsync(string? topic = null)

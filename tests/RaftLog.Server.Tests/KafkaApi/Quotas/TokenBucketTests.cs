@@ -17,7 +17,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void What_nobody_takes_is_saved_up_for_ten_seconds_only()
+    public void Unused_quota_accumulates_for_ten_seconds_only()
     {
         Take(1000, at: 0);
 
@@ -41,7 +41,7 @@ public sealed class TokenBucketTests
     }
 
     [Fact]
-    public void What_is_given_back_can_be_taken_again_but_never_makes_more_than_there_was()
+    public void Returned_capacity_is_reusable_but_never_exceeds_the_limit()
     {
         Take(1, at: 0);
 

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Tests.Security.Authorization;
 /// <param name="Api">The API.</param>
 /// <param name="Version">Its version.</param>
 /// <param name="Request">The request, made with the ids of topics.</param>
-/// <param name="Works">What is seen of the answer when all permissions are there: <see cref="Answers.ErrorsIn"/>, or what <see cref="Sees"/> finds.</param>
+/// <param name="Works">What is seen of the answer when all permissions are there: <see cref="ResponseInspector.ErrorsIn"/>, or what <see cref="Sees"/> finds.</param>
 /// <param name="Needs">The permissions.</param>
 internal sealed record AccessCase(
     string Title, ApiKey Api, short Version, Func<Func<string, Guid>, IWireMessage> Request, string Works, params AccessNeed[] Needs)
@@ -19,7 +19,7 @@ internal sealed record AccessCase(
     /// <summary>What Apache Kafka does otherwise once it is allowed; the permissions are the same.</summary>
     internal string? WorksInKafka { get; init; }
 
-    internal string See(IWireMessage response) => Sees is null ? Answers.ErrorsIn(response) : Sees(response);
+    internal string See(IWireMessage response) => Sees is null ? ResponseInspector.ErrorsIn(response) : Sees(response);
 
     public override string ToString() => Title;
 }

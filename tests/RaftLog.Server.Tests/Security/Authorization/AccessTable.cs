@@ -54,25 +54,25 @@ internal static class AccessTable
         new("see a topic", ApiKey.Metadata, 9, _ => Metadata(Topic), "", OnTopic(Describe)),
         new("see a topic by id", ApiKey.Metadata, 12, ids => new MetadataRequest { Topics = [new() { Name = null, TopicId = ids(Topic) }] }, $" {Topic}", OnTopic(Describe, Topic, $"{NoTopic} null"))
         {
-            Sees = static answer => $"{Answers.ErrorsIn(answer)} {((MetadataResponse)answer).Topics.Single().Name ?? "null"}",
+            Sees = static response => $"{ResponseInspector.ErrorsIn(response)} {((MetadataResponse)response).Topics.Single().Name ?? "null"}",
         },
         new("see all topics", ApiKey.Metadata, 9, _ => new MetadataRequest { Topics = null }, Topic, OnTopic(Describe, Topic, ""))
         {
-            Sees = static answer => string.Join(' ', ((MetadataResponse)answer).Topics.Select(static topic => topic.Name)),
+            Sees = static response => string.Join(' ', ((MetadataResponse)response).Topics.Select(static topic => topic.Name)),
         },
         new("create a topic by asking for it", ApiKey.Metadata, 9, _ => Metadata("asked-for", creates: true), "", OnTopic(Describe, "asked-for"), OnTopic(Create, "asked-for")),
         new("create any topic by asking for it", ApiKey.Metadata, 9, _ => Metadata("asked-for-too", creates: true), "", OnTopic(Describe, "asked-for-too"), OnCluster(Create, NoTopic)),
         new("describe a topic's partitions", ApiKey.DescribeTopicPartitions, 0, _ => AdminRequests.DescribePartitions(Topic), "", OnTopic(Describe)),
         new("describe all topics' partitions", ApiKey.DescribeTopicPartitions, 0, _ => AdminRequests.DescribePartitions(), Topic, OnTopic(Describe, Topic, ""))
         {
-            Sees = static answer => string.Join(' ', ((DescribeTopicPartitionsResponse)answer).Topics.Select(static topic => topic.Name)),
+            Sees = static response => string.Join(' ', ((DescribeTopicPartitionsResponse)response).Topics.Select(static topic => topic.Name)),
         },
         new("create a topic", ApiKey.CreateTopics, 7, _ => Creation("created"), "", OnTopic(Create, "created"), OnTopic(DescribeConfigs, "created")),
         new("create any topic", ApiKey.CreateTopics, 7, _ => Creation("created-too"), "", OnCluster(Create, NoTopic), OnTopic(DescribeConfigs, "created-too")),
         new("delete a topic", ApiKey.DeleteTopics, 6, _ => AdminRequests.DeleteByName(Doomed[0]), "", OnTopic(Delete, Doomed[0])),
         new("delete a topic by id", ApiKey.DeleteTopics, 6, ids => AdminRequests.DeleteById(ids(Doomed[1])), $" {Doomed[1]}", OnTopic(Delete, Doomed[1], $"{NoTopic} null"))
         {
-            Sees = static answer => $"{Answers.ErrorsIn(answer)} {((DeleteTopicsResponse)answer).Responses.Single().Name ?? "null"}",
+            Sees = static response => $"{ResponseInspector.ErrorsIn(response)} {((DeleteTopicsResponse)response).Responses.Single().Name ?? "null"}",
         },
         new("delete any topic", ApiKey.DeleteTopics, 6, _ => AdminRequests.DeleteByName(Doomed[2]), "", OnCluster(Delete, NoTopic)),
         new("delete a topic that is not there", ApiKey.DeleteTopics, 6, _ => AdminRequests.DeleteByName("nowhere"), nameof(ErrorCode.UnknownTopicOrPartition), OnTopic(Describe, "nowhere")),
@@ -126,17 +126,17 @@ internal static class AccessTable
             Ordinary("describe the quorum", ApiKey.DescribeQuorum, 2, Describe),
             new("change features", ApiKey.UpdateFeatures, 2, _ => AdminRequests.Features(("no.such.feature", 1)), nameof(ErrorCode.InvalidUpdateVersion), OnCluster(Alter)),
             new("unregister a broker", ApiKey.UnregisterBroker, 0, _ => new UnregisterBrokerRequest { BrokerId = 9 }, nameof(ErrorCode.BrokerIdNotRegistered), OnCluster(Alter)),
-            new("add a voter", ApiKey.AddRaftVoter, 0, _ => new AddRaftVoterRequest { VoterId = 9, VoterDirectoryId = AdminBench.DirectoryOf(9), TimeoutMs = 1000 }, nameof(ErrorCode.BrokerIdNotRegistered), OnCluster(Alter))
+            new("add a voter", ApiKey.AddRaftVoter, 0, _ => new AddRaftVoterRequest { VoterId = 9, VoterDirectoryId = AdminHarness.DirectoryOf(9), TimeoutMs = 1000 }, nameof(ErrorCode.BrokerIdNotRegistered), OnCluster(Alter))
             {
                 WorksInKafka = nameof(ErrorCode.InvalidRequest),
             },
-            new("remove a voter", ApiKey.RemoveRaftVoter, 0, _ => new RemoveRaftVoterRequest { VoterId = 9, VoterDirectoryId = AdminBench.DirectoryOf(9) }, nameof(ErrorCode.VoterNotFound), OnCluster(Alter))
+            new("remove a voter", ApiKey.RemoveRaftVoter, 0, _ => new RemoveRaftVoterRequest { VoterId = 9, VoterDirectoryId = AdminHarness.DirectoryOf(9) }, nameof(ErrorCode.VoterNotFound), OnCluster(Alter))
             {
                 WorksInKafka = nameof(ErrorCode.UnsupportedVersion),
             },
             new("see what one may do to the cluster", ApiKey.DescribeCluster, 1, _ => new DescribeClusterRequest { IncludeClusterAuthorizedOperations = true, EndpointType = 1 }, "256", OnCluster(Describe, "0"))
             {
-                Sees = static answer => $"{((DescribeClusterResponse)answer).ClusterAuthorizedOperations}",
+                Sees = static response => $"{((DescribeClusterResponse)response).ClusterAuthorizedOperations}",
             },
         ];
 
@@ -167,7 +167,7 @@ internal static class AccessTable
         new("read offsets", ApiKey.OffsetFetch, 7, _ => new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = Topic, PartitionIndexes = [0] }] }, "", OnGroup(Describe), OnTopic(Describe)),
         new("read all offsets", ApiKey.OffsetFetch, 7, _ => new OffsetFetchRequest { GroupId = Group, Topics = null }, $" {Topic}", OnGroup(Describe, Group, $"{NoGroup} "), OnTopic(Describe, Topic, " "))
         {
-            Sees = static answer => $"{Answers.ErrorsIn(answer)} {string.Join(' ', ((OffsetFetchResponse)answer).Topics.Select(static topic => topic.Name))}",
+            Sees = static response => $"{ResponseInspector.ErrorsIn(response)} {string.Join(' ', ((OffsetFetchResponse)response).Topics.Select(static topic => topic.Name))}",
         },
         new("delete offsets", ApiKey.OffsetDelete, 0, _ => new OffsetDeleteRequest { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new()] }] }, "", OnGroup(Delete), OnTopic(Read)),
         new("describe a group", ApiKey.DescribeGroups, 5, _ => new DescribeGroupsRequest { Groups = [Group] }, "", OnGroup(Describe)),
@@ -222,7 +222,7 @@ internal static class AccessTable
         return request;
     }
 
-    private static string GroupsIn(IWireMessage answer) => string.Join(' ', ((ListGroupsResponse)answer).Groups.Select(static group => group.GroupId).Where(static id => id == Group));
+    private static string GroupsIn(IWireMessage response) => string.Join(' ', ((ListGroupsResponse)response).Groups.Select(static group => group.GroupId).Where(static id => id == Group));
 
     internal static AccessNeed OnTopic(AclOperation operation, string name = Topic, string without = NoTopic) => new(new AccessCheck(operation, AclResource.Topic), name, without);
 

@@ -13,12 +13,12 @@ namespace RaftLog.Server.Tests.Security.Authorization;
 /// </summary>
 public sealed class AccessTableTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     public async Task Every_request_needs_its_permissions_and_no_others()
     {
-        await using var broker = await GuardedBroker.StartAsync();
+        await using var broker = await SecuredBroker.StartAsync();
 
         await AssertHoldsAsync(broker, isKafka: false);
     }
@@ -29,7 +29,7 @@ public sealed class AccessTableTests
     {
         var folder = Environment.GetEnvironmentVariable("RAFTLOG_KAFKA");
         Assert.SkipWhen(string.IsNullOrEmpty(folder), "needs Java, and Apache Kafka's folder in RAFTLOG_KAFKA");
-        await using var broker = await GuardedBroker.StartKafkaAsync(folder!); // not skipped
+        await using var broker = await SecuredBroker.StartKafkaAsync(folder!); // not skipped
 
         await AssertHoldsAsync(broker, isKafka: true);
     }
@@ -45,11 +45,11 @@ public sealed class AccessTableTests
         Assert.Empty(tried.Except(asked));
     }
 
-    private static async Task AssertHoldsAsync(GuardedBroker broker, bool isKafka)
+    private static async Task AssertHoldsAsync(SecuredBroker broker, bool isKafka)
     {
         using var admin = await broker.ConnectAsync();
         var ids = await PrepareAsync(admin);
-        var users = new Queue<string>(GuardedBroker.Users);
+        var users = new Queue<string>(SecuredBroker.Users);
         var differences = new List<string>();
         foreach (var row in AccessTable.Cases)
         {
@@ -71,21 +71,21 @@ public sealed class AccessTableTests
     private static async Task<Func<string, Guid>> PrepareAsync(RawClient admin)
     {
         var topics = AdminRequests.Create([.. AccessTable.Doomed.Append(AccessTable.Topic).Select(static name => AdminRequests.Topic(name))]);
-        var created = (CreateTopicsResponse)await admin.AskAsync(ApiKey.CreateTopics, topics, 7);
-        Assert.Empty(Answers.ErrorsIn(created));
-        await UntilAsync(() => admin.AskAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = [AccessTable.Group] }, 4), "");
-        await UntilAsync(() => admin.AskAsync(ApiKey.OffsetCommit, AccessTable.Commit(AccessTable.Group), 8), "");
-        await UntilAsync(() => admin.AskAsync(ApiKey.FindCoordinator, TransactionRequests.Find(TransactionAccess.Ongoing), 4), "");
+        var created = (CreateTopicsResponse)await admin.RoundTripAsync(ApiKey.CreateTopics, topics, 7);
+        Assert.Empty(ResponseInspector.ErrorsIn(created));
+        await UntilAsync(() => admin.RoundTripAsync(ApiKey.FindCoordinator, new FindCoordinatorRequest { CoordinatorKeys = [AccessTable.Group] }, 4), "");
+        await UntilAsync(() => admin.RoundTripAsync(ApiKey.OffsetCommit, AccessTable.Commit(AccessTable.Group), 8), "");
+        await UntilAsync(() => admin.RoundTripAsync(ApiKey.FindCoordinator, TransactionRequests.Find(TransactionAccess.Ongoing), 4), "");
         InitProducerIdResponse given = new();
-        await UntilAsync(async () => given = (InitProducerIdResponse)await admin.AskAsync(ApiKey.InitProducerId, TransactionRequests.Init(TransactionAccess.Ongoing), 4), "");
+        await UntilAsync(async () => given = (InitProducerIdResponse)await admin.RoundTripAsync(ApiKey.InitProducerId, TransactionRequests.Init(TransactionAccess.Ongoing), 4), "");
         var add = TransactionRequests.Add(TransactionAccess.Ongoing, new(given.ProducerId, given.ProducerEpoch), AccessTable.Topic);
-        await UntilAsync(() => admin.AskAsync(ApiKey.AddPartitionsToTxn, add, 3), "");
+        await UntilAsync(() => admin.RoundTripAsync(ApiKey.AddPartitionsToTxn, add, 3), "");
         return name => created.Topics.Single(topic => topic.Name == name).TopicId;
     }
 
     /// <summary>What a user sees who has these permissions. In Kafka they take a moment to be in force.</summary>
     private static async Task<string> TryAsync(
-        GuardedBroker broker, RawClient admin, AccessCase row, string user, Func<string, Guid> ids, IEnumerable<AccessNeed> needs, string expected)
+        SecuredBroker broker, RawClient admin, AccessCase row, string user, Func<string, Guid> ids, IEnumerable<AccessNeed> needs, string expected)
     {
         var rules = needs.Select(need => new CreateAclsRequest.AclCreation
         {
@@ -96,9 +96,9 @@ public sealed class AccessTableTests
             Operation = (sbyte)need.Check.Operation,
             PermissionType = (sbyte)AclPermission.Allow,
         }).ToList();
-        if (rules.Count > 0) Assert.Empty(Answers.ErrorsIn(await admin.AskAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = rules }, 3)));
+        if (rules.Count > 0) Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.CreateAcls, new CreateAclsRequest { Creations = rules }, 3)));
         using var client = await broker.ConnectAsync(user);
-        return await UntilAsync(() => client.AskAsync(row.Api, row.Request(ids), row.Version), expected, row.See);
+        return await UntilAsync(() => client.RoundTripAsync(row.Api, row.Request(ids), row.Version), expected, row.See);
     }
 
     private static async Task<string> UntilAsync(Func<Task<IWireMessage>> ask, string expected, Func<IWireMessage, string>? see = null)
@@ -106,8 +106,8 @@ public sealed class AccessTableTests
         var began = Stopwatch.GetTimestamp();
         while (true)
         {
-            var seen = (see ?? Answers.ErrorsIn)(await ask().WaitAsync(Patience, TestContext.Current.CancellationToken));
-            if (seen == expected || Stopwatch.GetElapsedTime(began) > Patience) return seen;
+            var seen = (see ?? ResponseInspector.ErrorsIn)(await ask().WaitAsync(WaitTimeout, TestContext.Current.CancellationToken));
+            if (seen == expected || Stopwatch.GetElapsedTime(began) > WaitTimeout) return seen;
         }
     }
 }

@@ -44,13 +44,13 @@ public class AclEvaluatorTests
     [InlineData(AclOperation.AlterConfigs, AclOperation.Describe, false)]
     [InlineData(AclOperation.Create, AclOperation.Describe, false)]
     [InlineData(AclOperation.Describe, AclOperation.Read, false)]
-    public void Who_may_change_something_may_look_at_it(AclOperation allowed, AclOperation asked, bool expected)
+    public void Permission_to_change_implies_permission_to_describe(AclOperation allowed, AclOperation asked, bool expected)
     {
         Assert.Equal(expected, Allows([Rule with { Operation = allowed }], "orders", asked));
     }
 
     [Fact]
-    public void Who_may_not_change_something_may_look_at_it_all_the_same()
+    public void Denying_a_change_does_not_deny_describe()
     {
         var deny = Rule with { Permission = AclPermission.Deny, Operation = AclOperation.Write };
 
@@ -104,7 +104,7 @@ public class AclEvaluatorTests
             var (principal, host) = (Pick(random, Principals), Pick(random, Addresses));
             var (operation, resource, name) = (Pick(random, Operations), Pick(random, Resources), NameOf(random, 5));
             var search = new AclEvaluator(Sorted(rules), principal, IPAddress.Parse(host), operation, resource);
-            var oracle = new NaiveRules(rules, principal, host, operation, resource);
+            var oracle = new ReferenceAclEvaluator(rules, principal, host, operation, resource);
 
             Assert.True(oracle.Allows(name) == search.Allows(name), $"case {i} of seed {Seed}: {principal} {host} {operation} {resource} '{name}' with\n{string.Join('\n', rules.AsEnumerable())}");
             Assert.True(oracle.AllowsSome() == search.AllowsAny(), $"case {i} of seed {Seed}: {principal} {host} {operation} some {resource} with\n{string.Join('\n', rules.AsEnumerable())}");

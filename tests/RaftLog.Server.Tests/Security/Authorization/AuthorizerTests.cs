@@ -71,7 +71,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_known_answer_costs_no_memory()
+    public async Task A_cached_result_does_not_allocate()
     {
         await GiveAsync(MayRead);
         var context = ContextOf(NewClient(ClientIdentity.Anonymous));
@@ -82,7 +82,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_login_changes_what_a_connection_may_do()
+    public void Authentication_changes_what_a_connection_may_do()
     {
         var client = NewClient(ClientIdentity.Anonymous);
         Assert.False(Ask(client));
@@ -104,12 +104,12 @@ public sealed class AuthorizerTests : IAsyncDisposable
         await TakeAsync();
         await GiveAsync(MayRead with { Operation = AclOperation.Write });
         using var writer = await _broker.ConnectAsync();
-        var written = await writer.AskAsync<ProduceRequest, ProduceResponse>(Batches.Produce("orders", 0, Batches.Of("secret")), 9);
-        var answer = (await reader.ReadAsync<FetchResponse>()).Only();
+        var written = await writer.RoundTripAsync<ProduceRequest, ProduceResponse>(Batches.Produce("orders", 0, Batches.Of("secret")), 9);
+        var response = (await reader.ReadAsync<FetchResponse>()).Only();
 
         Assert.Equal(ErrorCode.None, written.Only().ErrorCode);
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, answer.ErrorCode);
-        Assert.Empty(answer.Values());
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, response.ErrorCode);
+        Assert.Empty(response.Values());
     }
 
     [Fact]
@@ -120,14 +120,14 @@ public sealed class AuthorizerTests : IAsyncDisposable
         using var reader = await _broker.ConnectAsync();
         var first = Batches.Fetch("orders", 0, 0);
         first.SessionEpoch = 0;
-        var session = await reader.AskAsync<FetchRequest, FetchResponse>(first, 12);
+        var session = await reader.RoundTripAsync<FetchRequest, FetchResponse>(first, 12);
         Assert.Equal(ErrorCode.None, session.Only().ErrorCode);
 
         await TakeAsync();
         var next = new FetchRequest { ReplicaId = -1, MaxWaitMs = 0, MinBytes = 1, MaxBytes = 1 << 20, SessionId = session.SessionId, SessionEpoch = 1 };
-        var answer = await reader.AskAsync<FetchRequest, FetchResponse>(next, 12);
+        var response = await reader.RoundTripAsync<FetchRequest, FetchResponse>(next, 12);
 
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, answer.Only().ErrorCode);
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, response.Only().ErrorCode);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
     }
 
     [Fact]
-    public void A_client_that_asks_again_and_again_is_told_of_once_a_minute_and_not_with_every_name()
+    public void A_client_that_repeats_requests_is_logged_once_a_minute_and_not_for_every_name()
     {
         var (time, log) = (new FakeTimeProvider(), new RecordedLog());
         var observing = new ObservingAuthorizer(_authorizer.Inner!, static (_, _) => { }, time, log.CreateLogger("access")); // set
@@ -167,7 +167,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
 
     private static ClientIdentity NewClient(string principal) => new("external", new IPEndPoint(IPAddress.Loopback, 1)) { Principal = principal };
 
-    private static RequestContext ContextOf(ClientIdentity client) => new(new NoAnswers(), client, new RequestHeader(), TimeProvider.System);
+    private static RequestContext ContextOf(ClientIdentity client) => new(new NullResponseQueue(), client, new RequestHeader(), TimeProvider.System);
 
     private bool Ask(string principal) => Ask(NewClient(principal));
 
@@ -209,7 +209,7 @@ public sealed class AuthorizerTests : IAsyncDisposable
             _asked.GetOrAdd(operation, static _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
     }
 
-    private sealed class NoAnswers : IResponseQueue
+    private sealed class NullResponseQueue : IResponseQueue
     {
         public void Completed(RequestContext request)
         {

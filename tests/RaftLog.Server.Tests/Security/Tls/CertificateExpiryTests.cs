@@ -80,7 +80,7 @@ public sealed class CertificateExpiryTests : IDisposable
         _time.Advance(TimeSpan.FromHours(1));
 
         Assert.Equal([("cluster.listener.tls", 49), ("cluster.listener.tls", 399)], _shown);
-        Assert.True(_log.Says("new connections use CN=one"));
+        Assert.True(_log.HasMessage("new connections use CN=one"));
     }
 
     private PeerTls Open(PeerTlsOptions files)

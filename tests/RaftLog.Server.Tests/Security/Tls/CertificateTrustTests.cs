@@ -41,7 +41,7 @@ public sealed class CertificateTrustTests : IDisposable
     }
 
     [Fact]
-    public async Task An_intermediate_authority_is_believed_without_the_root_above_it()
+    public async Task An_intermediate_authority_is_trusted_without_the_root_above_it()
     {
         using var root = new TestAuthority("root");
         using var ours = new TestAuthority("ours", root);
@@ -61,7 +61,7 @@ public sealed class CertificateTrustTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_authority_that_only_looks_like_ours_is_not_believed(bool isIntermediate)
+    public async Task An_authority_that_only_looks_like_ours_is_not_trusted(bool isIntermediate)
     {
         using var root = new TestAuthority("root");
         using var ours = new TestAuthority("ours", isIntermediate ? root : null);
@@ -90,7 +90,7 @@ public sealed class CertificateTrustTests : IDisposable
 
     /// <summary>One certificate for all brokers, without any authority.</summary>
     [Fact]
-    public async Task A_certificate_that_issued_itself_is_believed_when_it_is_named()
+    public async Task A_self_signed_certificate_is_trusted_when_configured()
     {
         using var shared = new TestAuthority("shared");
         var files = _folder.Write("all", shared.Self, shared.Pem);
@@ -116,9 +116,9 @@ public sealed class CertificateTrustTests : IDisposable
         void AssertRefused((string, string) own, TestAuthority believed, string why)
         {
             var files = _folder.Write("a", own, believed.Pem);
-            var refusal = Assert.Throws<BrokerStartException>(() => Open(files));
-            Assert.StartsWith($"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ", refusal.Message, StringComparison.Ordinal);
-            Assert.Matches(why, refusal.Message);
+            var rejection = Assert.Throws<BrokerStartException>(() => Open(files));
+            Assert.StartsWith($"cluster.listener.tls.certificate: {files.Certificate} cannot be used: ", rejection.Message, StringComparison.Ordinal);
+            Assert.Matches(why, rejection.Message);
         }
     }
 

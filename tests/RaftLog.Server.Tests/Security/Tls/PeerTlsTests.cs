@@ -17,7 +17,7 @@ public sealed class PeerTlsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Brokers_of_one_authority_believe_each_other_whatever_host_their_certificates_name()
+    public async Task Brokers_of_one_authority_trust_each_other_whatever_host_their_certificates_name()
     {
         using var authority = new TestAuthority("ours");
         var (one, other) = (Open(_folder.Write("one", authority)), Open(_folder.Write("other", authority)));
@@ -31,10 +31,10 @@ public sealed class PeerTlsTests : IDisposable
     public async Task A_broker_with_another_authority_s_certificate_is_refused_and_the_log_says_whose()
     {
         using var authority = new TestAuthority("ours");
-        using var stranger = new TestAuthority("theirs");
+        using var outsider = new TestAuthority("theirs");
         var acceptor = Open(_folder.Write("broker", authority));
 
-        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(stranger.Issue("intruder")), acceptor.ServerOptions());
+        var (_, accepting) = await ShakeHandsAsync(StrangerDialling(outsider.Issue("intruder")), acceptor.ServerOptions());
 
         Assert.IsType<AuthenticationException>(accepting);
         var line = Assert.Single(_log.Lines);
@@ -45,10 +45,10 @@ public sealed class PeerTlsTests : IDisposable
     public async Task A_broker_does_not_talk_to_one_with_another_authority_s_certificate()
     {
         using var authority = new TestAuthority("ours");
-        using var stranger = new TestAuthority("theirs");
+        using var outsider = new TestAuthority("theirs");
         var dialler = Open(_folder.Write("broker", authority));
 
-        var (dialling, _) = await ShakeHandsAsync(dialler.Dialling(), StrangerAccepting(stranger.Issue("intruder")));
+        var (dialling, _) = await ShakeHandsAsync(dialler.Dialling(), StrangerAccepting(outsider.Issue("intruder")));
 
         Assert.IsType<PeerCertificateException>(dialling);
         var line = Assert.Single(_log.Lines);
@@ -99,8 +99,8 @@ public sealed class PeerTlsTests : IDisposable
         _folder.Write("one", next);
 
         Assert.Equal((null, null), await ShakeHandsAsync(one.Dialling(), other.ServerOptions()));
-        Assert.True(_log.Says("the previous certificates remain in use"));
-        Assert.True(_log.Says("for other brokers: new connections use CN=one"));
+        Assert.True(_log.HasMessage("the previous certificates remain in use"));
+        Assert.True(_log.HasMessage("for other brokers: new connections use CN=one"));
     }
 
     [Fact]
@@ -144,9 +144,9 @@ public sealed class PeerTlsTests : IDisposable
         var path = key switch { "certificate" => files.Certificate!, "key" => files.Key!, _ => files.Ca! };
         File.WriteAllText(path, "nonsense");
 
-        var refusal = Assert.Throws<BrokerStartException>(() => Open(files));
+        var rejection = Assert.Throws<BrokerStartException>(() => Open(files));
 
-        Assert.StartsWith($"cluster.listener.tls.{key}: {path} cannot be used: ", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"cluster.listener.tls.{key}: {path} cannot be used: ", rejection.Message, StringComparison.Ordinal);
         File.Delete(path);
         Assert.StartsWith($"cluster.listener.tls.{key}: {path} cannot be used: ", Assert.Throws<BrokerStartException>(() => Open(files)).Message, StringComparison.Ordinal);
     }

@@ -12,7 +12,7 @@ public sealed class AclApisTests : IDisposable
     private const sbyte Literal = 3;
     private const sbyte Prefixed = 4;
 
-    private readonly AdminBench _bench = new() { HasAcls = true };
+    private readonly AdminHarness _bench = new() { HasAcls = true };
 
     public void Dispose() => _bench.Dispose();
 
@@ -35,7 +35,7 @@ public sealed class AclApisTests : IDisposable
     {
         await CreateAsync(3, Row(Topic, "orders", Literal, 3), Row(Group, "g", Literal, 3));
 
-        var answer = await _bench.AskAsync<DeleteAclsRequest, DeleteAclsResponse>(new DeleteAclsRequest
+        var response = await _bench.RoundTripAsync<DeleteAclsRequest, DeleteAclsResponse>(new DeleteAclsRequest
         {
             Filters =
             [
@@ -44,8 +44,8 @@ public sealed class AclApisTests : IDisposable
             ],
         }, 3);
 
-        Assert.Equal("orders", Assert.Single(answer.FilterResults[0].MatchingAcls).ResourceName);
-        Assert.Equal((ErrorCode.InvalidRequest, "Unknown patternFilter."), (answer.FilterResults[1].ErrorCode, answer.FilterResults[1].ErrorMessage));
+        Assert.Equal("orders", Assert.Single(response.FilterResults[0].MatchingAcls).ResourceName);
+        Assert.Equal((ErrorCode.InvalidRequest, "Unknown patternFilter."), (response.FilterResults[1].ErrorCode, response.FilterResults[1].ErrorMessage));
         Assert.Equal(["3 g 3: 3"], await DescribeAsync(3, Any, null));
         Assert.Empty(await DescribeAsync(3, 99, null));
     }
@@ -53,9 +53,9 @@ public sealed class AclApisTests : IDisposable
     [Fact]
     public async Task A_rule_that_is_refused_has_its_place_among_the_others()
     {
-        var answer = await CreateAsync(3, Row(Topic, "", Literal, 3), Row(Topic, "orders", Literal, 3));
+        var response = await CreateAsync(3, Row(Topic, "", Literal, 3), Row(Topic, "orders", Literal, 3));
 
-        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.None], answer.Results.Select(static row => row.ErrorCode));
+        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.None], response.Results.Select(static row => row.ErrorCode));
         Assert.Equal(ErrorCode.InvalidRequest, _bench.Noted);
         Assert.Single(_bench.Cluster.Image.Acls);
     }
@@ -72,12 +72,12 @@ public sealed class AclApisTests : IDisposable
     };
 
     private Task<CreateAclsResponse> CreateAsync(short version, params CreateAclsRequest.AclCreation[] rows) =>
-        _bench.AskAsync<CreateAclsRequest, CreateAclsResponse>(new CreateAclsRequest { Creations = [.. rows] }, version);
+        _bench.RoundTripAsync<CreateAclsRequest, CreateAclsResponse>(new CreateAclsRequest { Creations = [.. rows] }, version);
 
     private async Task<IEnumerable<string>> DescribeAsync(short version, sbyte type, string? name)
     {
         var request = new DescribeAclsRequest { ResourceTypeFilter = type, ResourceNameFilter = name, PatternTypeFilter = Any, Operation = Any, PermissionType = Any };
-        var answer = await _bench.AskAsync<DescribeAclsRequest, DescribeAclsResponse>(request, version);
-        return answer.Resources.Select(static row => $"{row.ResourceType} {row.ResourceName} {row.PatternType}: {string.Join(' ', row.Acls.Select(static acl => acl.Operation))}");
+        var response = await _bench.RoundTripAsync<DescribeAclsRequest, DescribeAclsResponse>(request, version);
+        return response.Resources.Select(static row => $"{row.ResourceType} {row.ResourceName} {row.PatternType}: {string.Join(' ', row.Acls.Select(static acl => acl.Operation))}");
     }
 }

@@ -22,10 +22,10 @@ internal static class AdminRequests
             Configs = [.. configs.Select(static c => new CreateTopicsRequest.CreatableTopicConfig { Name = c.Name, Value = c.Value })],
         };
 
-    internal static async Task CreateAsync(this AdminBench bench, params CreateTopicsRequest.CreatableTopic[] topics)
+    internal static async Task CreateAsync(this AdminHarness bench, params CreateTopicsRequest.CreatableTopic[] topics)
     {
-        var answer = await bench.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(Create(topics), 7);
-        Assert.All(answer.Topics, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
+        var response = await bench.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(Create(topics), 7);
+        Assert.All(response.Topics, static row => Assert.Equal(ErrorCode.None, row.ErrorCode));
     }
 
     internal static DeleteTopicsRequest DeleteByName(params string[] names) => new()
@@ -177,8 +177,8 @@ internal static class AdminRequests
         },
         ApiKey.AlterUserScramCredentials => new AlterUserScramCredentialsRequest { Upsertions = [Upsertion("alice", 1)] },
         ApiKey.UnregisterBroker => new UnregisterBrokerRequest { BrokerId = 2 },
-        ApiKey.AddRaftVoter => new AddRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2), TimeoutMs = 30_000 },
-        ApiKey.RemoveRaftVoter => new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2) },
+        ApiKey.AddRaftVoter => new AddRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2), TimeoutMs = 30_000 },
+        ApiKey.RemoveRaftVoter => new RemoveRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2) },
         ApiKey.ListPartitionReassignments => new ListPartitionReassignmentsRequest { Topics = null },
         ApiKey.DescribeQuorum => DescribeQuorum("__cluster_metadata", 0),
         ApiKey.UpdateFeatures => Features(("metadata.version", 29)),

@@ -15,7 +15,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task A_topic_describes_every_config_with_its_source_type_and_words()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "604800000")));
         var request = DescribeConfigs(TopicType, "orders");
         (request.IncludeSynonyms, request.IncludeDocumentation) = (true, true);
@@ -38,7 +38,7 @@ public sealed class ConfigApisTests
     [InlineData(0)]
     public async Task No_keys_mean_all_keys(int? count)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders"));
         var request = DescribeConfigs(TopicType, "orders");
         request.Resources[0].ConfigurationKeys = count is null ? null : [];
@@ -52,7 +52,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Only_the_keys_asked_for_are_described_and_unknown_ones_left_out()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders"));
 
         var row = Assert.Single((await DescribeAsync(bench, DescribeConfigs(TopicType, "orders", "segment.bytes", "no.such"), 2)).Results);
@@ -61,22 +61,22 @@ public sealed class ConfigApisTests
     }
 
     [Fact]
-    public async Task This_broker_describes_its_configs_and_others_are_not_answered_for()
+    public async Task A_broker_describes_only_its_own_configs()
     {
-        using var bench = new AdminBench(("num.partitions", "4"));
+        using var bench = new AdminHarness(("num.partitions", "4"));
         var request = DescribeConfigs(BrokerType, "1");
         request.Resources.Add(DescribeConfigs(BrokerType, "2").Resources[0]);
         request.Resources.Add(DescribeConfigs(BrokerType, "").Resources[0]);
 
-        var answer = await DescribeAsync(bench, request, 4);
+        var response = await DescribeAsync(bench, request, 4);
 
-        var partitions = Assert.Single(answer.Results[0].Configs, static config => config.Name == "num.partitions");
+        var partitions = Assert.Single(response.Results[0].Configs, static config => config.Name == "num.partitions");
         Assert.Equal(("4", (sbyte)4, true), (partitions.Value, partitions.ConfigSource, partitions.ReadOnly));
-        Assert.Contains(answer.Results[0].Configs, static config => config is { Name: "inter.broker.protocol.version", Value: "4.2-IV1" });
+        Assert.Contains(response.Results[0].Configs, static config => config is { Name: "inter.broker.protocol.version", Value: "4.2-IV1" });
         Assert.Equal(
             (ErrorCode.InvalidRequest, "Unexpected broker id, expected 1 or empty string, but received 2"),
-            (answer.Results[1].ErrorCode, answer.Results[1].ErrorMessage));
-        Assert.Equal((ErrorCode.None, 0), (answer.Results[2].ErrorCode, answer.Results[2].Configs.Count));
+            (response.Results[1].ErrorCode, response.Results[1].ErrorMessage));
+        Assert.Equal((ErrorCode.None, 0), (response.Results[2].ErrorCode, response.Results[2].Configs.Count));
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class ConfigApisTests
     [InlineData(99, "x", ErrorCode.InvalidRequest)]
     public async Task Kinds_without_configs_are_described_as_empty_and_unknown_kinds_refused(sbyte type, string name, ErrorCode error)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
         var row = Assert.Single((await DescribeAsync(bench, DescribeConfigs(type, name), 4)).Results);
 
@@ -99,45 +99,45 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task An_unknown_topic_and_a_forbidden_one_each_get_their_own_error()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Allowed = static (_, _, name) => name != "secret";
         var request = DescribeConfigs(TopicType, "gone");
         request.Resources.Add(DescribeConfigs(TopicType, "secret").Resources[0]);
 
-        var answer = await DescribeAsync(bench, request, 4);
+        var response = await DescribeAsync(bench, request, 4);
 
         Assert.Equal(
             [
                 ("gone", ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition."),
                 ("secret", ErrorCode.TopicAuthorizationFailed, "Topic authorization failed."),
             ],
-            answer.Results.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
+            response.Results.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
     }
 
     [Fact]
     public async Task Each_kind_of_resource_has_its_own_permission()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Allowed = static (_, _, _) => false;
         var request = new DescribeConfigsRequest
         {
             Resources = [.. new sbyte[] { 2, 4, 8, 16, 32 }.Select(static type => DescribeConfigs(type, "1").Resources[0])],
         };
 
-        var answer = await DescribeAsync(bench, request, 4);
+        var response = await DescribeAsync(bench, request, 4);
 
         Assert.Equal(
             [
                 ErrorCode.TopicAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed, ErrorCode.ClusterAuthorizationFailed,
                 ErrorCode.ClusterAuthorizationFailed, ErrorCode.GroupAuthorizationFailed,
             ],
-            answer.Results.Select(static row => row.ErrorCode));
+            response.Results.Select(static row => row.ErrorCode));
     }
 
     [Fact]
     public async Task Single_configs_are_set_deleted_appended_to_and_subtracted_from()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "1"), ("segment.bytes", "2048")));
 
         await ChangedAsync(bench, Change(TopicType, "orders", (Set, "retention.ms", "5"), (Delete, "segment.bytes", null), (Append, "cleanup.policy", "compact")));
@@ -150,7 +150,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Each_resource_fails_by_itself_in_the_order_asked_and_in_Kafkas_words()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
         var request = new IncrementalAlterConfigsRequest
         {
@@ -166,7 +166,7 @@ public sealed class ConfigApisTests
             ],
         };
 
-        var answer = await ChangeAsync(bench, request);
+        var response = await ChangeAsync(bench, request);
 
         Assert.Equal(
             [
@@ -178,14 +178,14 @@ public sealed class ConfigApisTests
                 ("x", ErrorCode.InvalidRequest, "Unknown resource type 99"),
                 ("7", ErrorCode.BrokerIdNotRegistered, "No broker with id 7 found."),
             ],
-            answer.Responses.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.ResourceName, row.ErrorCode, row.ErrorMessage)));
         Assert.Equal("9", bench.Cluster.Image.DefaultBrokerConfigs["log.retention.ms"]);
     }
 
     [Fact]
     public async Task A_resource_named_twice_is_refused_once()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"));
         var request = new IncrementalAlterConfigsRequest
         {
@@ -201,7 +201,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Validating_only_finds_what_is_wrong_and_changes_nothing()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
         var request = new IncrementalAlterConfigsRequest
         {
@@ -222,7 +222,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Replacing_reverts_what_is_not_named()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders", 1, 1, ("retention.ms", "1"), ("segment.bytes", "2048")));
 
         var row = Assert.Single((await ReplaceAsync(bench, Replace(TopicType, "orders", ("cleanup.policy", "compact")))).Responses);
@@ -234,7 +234,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Nulls_are_refused_in_Kafkas_words()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"));
 
         var replaced = Assert.Single((await ReplaceAsync(bench, Replace(TopicType, "a", ("retention.ms", null)))).Responses);
@@ -245,9 +245,9 @@ public sealed class ConfigApisTests
     }
 
     [Fact]
-    public async Task What_may_not_be_altered_stays_while_the_rest_changes()
+    public async Task Unalterable_configs_stay_while_the_rest_changes()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("mine"), Topic("theirs"));
         bench.Allowed = static (operation, resource, name) => operation == AclOperation.AlterConfigs && resource == AclResource.Topic && name == "mine";
         var request = new IncrementalAlterConfigsRequest
@@ -260,7 +260,7 @@ public sealed class ConfigApisTests
             ],
         };
 
-        var answer = await ChangeAsync(bench, request);
+        var response = await ChangeAsync(bench, request);
 
         Assert.Equal(
             [
@@ -268,7 +268,7 @@ public sealed class ConfigApisTests
                 (ErrorCode.ClusterAuthorizationFailed, "Cluster authorization failed."),
                 (ErrorCode.None, null),
             ],
-            answer.Responses.Select(static row => (row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.ErrorCode, row.ErrorMessage)));
         Assert.Empty(bench.Cluster.Image.TopicsByName["theirs"].Configs);
         Assert.Single(bench.Cluster.Image.TopicsByName["mine"].Configs);
     }
@@ -276,7 +276,7 @@ public sealed class ConfigApisTests
     [Fact]
     public async Task Resources_are_listed_by_kind_and_all_kinds_when_none_is_named()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("b"), Topic("a"));
 
         var topics = await ListAsync(bench, new() { ResourceTypes = [TopicType] }, 1);
@@ -292,27 +292,27 @@ public sealed class ConfigApisTests
         Assert.Equal((ErrorCode.UnsupportedVersion, 0), (unknown.ErrorCode, unknown.ConfigResources.Count));
     }
 
-    private static (string? Retention, string? Segment, string? Policy) Overrides(AdminBench bench)
+    private static (string? Retention, string? Segment, string? Policy) Overrides(AdminHarness bench)
     {
         var configs = bench.Cluster.Image.TopicsByName["orders"].Configs;
         return (configs.GetValueOrDefault("retention.ms"), configs.GetValueOrDefault("segment.bytes"), configs.GetValueOrDefault("cleanup.policy"));
     }
 
-    private static Task<DescribeConfigsResponse> DescribeAsync(AdminBench bench, DescribeConfigsRequest request, short version) =>
-        bench.AskAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, version);
+    private static Task<DescribeConfigsResponse> DescribeAsync(AdminHarness bench, DescribeConfigsRequest request, short version) =>
+        bench.RoundTripAsync<DescribeConfigsRequest, DescribeConfigsResponse>(request, version);
 
-    private static Task<IncrementalAlterConfigsResponse> ChangeAsync(AdminBench bench, IncrementalAlterConfigsRequest request) =>
-        bench.AskAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(request, 1);
+    private static Task<IncrementalAlterConfigsResponse> ChangeAsync(AdminHarness bench, IncrementalAlterConfigsRequest request) =>
+        bench.RoundTripAsync<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(request, 1);
 
-    private static async Task ChangedAsync(AdminBench bench, IncrementalAlterConfigsRequest request)
+    private static async Task ChangedAsync(AdminHarness bench, IncrementalAlterConfigsRequest request)
     {
         var row = Assert.Single((await ChangeAsync(bench, request)).Responses);
         Assert.Equal((ErrorCode.None, null), (row.ErrorCode, row.ErrorMessage));
     }
 
-    private static Task<AlterConfigsResponse> ReplaceAsync(AdminBench bench, AlterConfigsRequest request) =>
-        bench.AskAsync<AlterConfigsRequest, AlterConfigsResponse>(request, 2);
+    private static Task<AlterConfigsResponse> ReplaceAsync(AdminHarness bench, AlterConfigsRequest request) =>
+        bench.RoundTripAsync<AlterConfigsRequest, AlterConfigsResponse>(request, 2);
 
-    private static Task<ListConfigResourcesResponse> ListAsync(AdminBench bench, ListConfigResourcesRequest request, short version) =>
-        bench.AskAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(request, version);
+    private static Task<ListConfigResourcesResponse> ListAsync(AdminHarness bench, ListConfigResourcesRequest request, short version) =>
+        bench.RoundTripAsync<ListConfigResourcesRequest, ListConfigResourcesResponse>(request, version);
 }

@@ -52,21 +52,21 @@ public sealed class CorruptPrefixTests
         await topic.StartAsync(1);
         await topic.FindAsync(CorruptRangeState.Lost, 1);
         await topic.Kafka.CoordinatorAsync();
-        var init = await topic.Kafka.AskAsync<InitProducerIdResponse>(TransactionRequests.Init("tx"), 4);
+        var init = await topic.Kafka.RoundTripAsync<InitProducerIdResponse>(TransactionRequests.Init("tx"), 4);
         var producer = new ProducerIdentity(init.ProducerId, init.ProducerEpoch);
         var options = new RecordBatchOptions { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = 0, IsTransactional = true };
         var produce = Batches.Produce("t", 0, new RecordBatchBuilder(options).Append(TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds(), "a"u8.ToArray(), "2"u8.ToArray()).ToArray());
         produce.TransactionalId = "tx";
-        await topic.Kafka.AskAsync<AddPartitionsToTxnResponse>(TransactionRequests.Add("tx", producer, "t"), 3);
+        await topic.Kafka.RoundTripAsync<AddPartitionsToTxnResponse>(TransactionRequests.Add("tx", producer, "t"), 3);
         Assert.Equal(ErrorCode.None, await topic.Kafka.ErrorAsync<ProduceResponse>(produce, 9));
         Assert.Equal(ErrorCode.PolicyViolation, (await DeleteAsync(topic, 2)).ErrorCode);
 
-        await topic.Kafka.AskAsync<EndTxnResponse>(TransactionRequests.End("tx", producer, commits), 3);
+        await topic.Kafka.RoundTripAsync<EndTxnResponse>(TransactionRequests.End("tx", producer, commits), 3);
         await TestCluster.EventuallyAsync(async () => (await topic.FetchAsync(2)).LastStableOffset == 5);
 
         Assert.Equal(expected, (await DeleteAsync(topic, 2)).ErrorCode);
     }
 
     private static async Task<DeleteRecordsResponse.DeleteRecordsPartitionResult> DeleteAsync(CorruptTopic topic, long before) =>
-        (await topic.Kafka.AskAsync<DeleteRecordsResponse>(AdminRequests.DeleteRecords("t", (0, before)), 2)).Topics[0].Partitions[0];
+        (await topic.Kafka.RoundTripAsync<DeleteRecordsResponse>(AdminRequests.DeleteRecords("t", (0, before)), 2)).Topics[0].Partitions[0];
 }

@@ -9,7 +9,7 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task Without_a_replica_here_a_partition_has_no_leader_but_its_replicas()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.RegisterAsync(2, fenced: true);
         var topic = Topic("orders", -1, -1);
         topic.Assignments = [new() { PartitionIndex = 0, BrokerIds = [2, 1] }];
@@ -32,7 +32,7 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task Voters_that_are_gone_or_wiped_are_not_in_sync_and_when_most_are_the_partition_has_no_leader()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Cluster.Register(2);
         bench.Cluster.Register(3);
         bench.Cluster.CreateOn("orders", [1, 2, 3]);
@@ -56,7 +56,7 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task A_leader_that_returns_with_an_empty_data_directory_is_not_named()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Cluster.Register(2);
         bench.Cluster.Register(3);
         bench.Cluster.CreateOn("orders", [1, 2, 3]);
@@ -72,7 +72,7 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task Topics_come_by_name_each_once_and_what_is_unknown_or_misnamed_says_so()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("b"), Topic("a"), Topic("c"));
 
         var named = await AskAsync(bench, DescribePartitions("b", "x x", "a", "gone", "b"));
@@ -101,7 +101,7 @@ public sealed class DescribeTopicPartitionsTests
     [InlineData(-5)]
     public async Task Pages_add_up_to_the_whole(int limit)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a", 3), Topic("b", 1), Topic("c", 4));
         var request = DescribePartitions();
         request.ResponsePartitionLimit = limit;
@@ -125,15 +125,15 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task A_response_never_holds_more_than_2000_partitions()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a", 2500));
         var request = DescribePartitions("a");
         request.ResponsePartitionLimit = 10_000;
 
-        var answer = await AskAsync(bench, request);
+        var response = await AskAsync(bench, request);
 
-        Assert.Equal(2000, Assert.Single(answer.Topics).Partitions.Count);
-        Assert.Equal(("a", 2000), (answer.NextCursor!.TopicName, answer.NextCursor.PartitionIndex));
+        Assert.Equal(2000, Assert.Single(response.Topics).Partitions.Count);
+        Assert.Equal(("a", 2000), (response.NextCursor!.TopicName, response.NextCursor.PartitionIndex));
     }
 
     [Theory]
@@ -141,14 +141,14 @@ public sealed class DescribeTopicPartitionsTests
     [InlineData("z", 0)]
     public async Task A_cursor_outside_of_what_is_asked_is_refused_for_each_topic(string topic, int partition)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
         var request = DescribePartitions("a", "b");
         request.Cursor = new() { TopicName = topic, PartitionIndex = partition };
 
-        var answer = await AskAsync(bench, request);
+        var response = await AskAsync(bench, request);
 
-        Assert.Equal([("a", ErrorCode.InvalidRequest), ("b", ErrorCode.InvalidRequest)], answer.Topics.Select(static row => (row.Name!, row.ErrorCode)));
+        Assert.Equal([("a", ErrorCode.InvalidRequest), ("b", ErrorCode.InvalidRequest)], response.Topics.Select(static row => (row.Name!, row.ErrorCode)));
     }
 
     [Theory]
@@ -156,22 +156,22 @@ public sealed class DescribeTopicPartitionsTests
     [InlineData(int.MaxValue)]
     public async Task A_cursor_past_a_topics_end_goes_on_with_the_next(int partition)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a", 3), Topic("b", 2));
         var request = DescribePartitions();
         request.Cursor = new() { TopicName = "a", PartitionIndex = partition };
         request.ResponsePartitionLimit = 2;
 
-        var answer = await AskAsync(bench, request);
+        var response = await AskAsync(bench, request);
 
-        Assert.Equal([("a", 0), ("b", 2)], answer.Topics.Select(static row => (row.Name!, row.Partitions.Count)));
-        Assert.Null(answer.NextCursor);
+        Assert.Equal([("a", 0), ("b", 2)], response.Topics.Select(static row => (row.Name!, row.Partitions.Count)));
+        Assert.Null(response.NextCursor);
     }
 
     [Fact]
     public async Task A_cursor_of_all_topics_may_name_one_that_is_gone()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("c"));
         var request = DescribePartitions();
         request.Cursor = new() { TopicName = "b", PartitionIndex = 1 };
@@ -182,7 +182,7 @@ public sealed class DescribeTopicPartitionsTests
     [Fact]
     public async Task Of_all_topics_those_one_may_not_describe_are_left_out_even_as_cursor()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b-secret"), Topic("c"));
         bench.Allowed = static (_, _, name) => !name.Contains("secret", StringComparison.Ordinal);
         var request = DescribePartitions();
@@ -199,6 +199,6 @@ public sealed class DescribeTopicPartitionsTests
         Assert.Equal(Guid.Empty, named.Topics[2].TopicId);
     }
 
-    private static Task<DescribeTopicPartitionsResponse> AskAsync(AdminBench bench, DescribeTopicPartitionsRequest request) =>
-        bench.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0);
+    private static Task<DescribeTopicPartitionsResponse> AskAsync(AdminHarness bench, DescribeTopicPartitionsRequest request) =>
+        bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, 0);
 }

@@ -3,15 +3,15 @@ using RaftLog.Protocol.Messages;
 
 namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 
-/// <summary>What holds for each API and each of its versions; <see cref="AdminBench"/> takes each answer through the codec.</summary>
+/// <summary>What holds for each API and each of its versions; <see cref="AdminHarness"/> takes each answer through the codec.</summary>
 public sealed class EveryAdminApiTests
 {
-    public static TheoryData<ApiKey, short> Versions => AdminBench.EveryVersion();
+    public static TheoryData<ApiKey, short> Versions => AdminHarness.EveryVersion();
 
     [Fact]
     public void Each_row_offers_the_versions_of_Kafka_4()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
         var offered = bench.Rows.Select(static row => $"{row.Key} {row.Versions.Lowest}-{row.Versions.Highest}").Order(StringComparer.Ordinal);
 
@@ -27,15 +27,15 @@ public sealed class EveryAdminApiTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public async Task Each_version_answers_an_ordinary_request(ApiKey api, short version)
+    public async Task Each_version_responds_to_an_ordinary_request(ApiKey api, short version)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         if (api != ApiKey.CreateTopics) await bench.CreateAsync(AdminRequests.Topic("orders"));
         await bench.RegisterAsync(2);
         bench.VotersFollow();
-        if (api == ApiKey.RemoveRaftVoter) await bench.AskAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "orders"), 1);
+        if (api == ApiKey.RemoveRaftVoter) await bench.RoundTripAsync(ApiKey.AddRaftVoter, AdminRequests.Ordinary(ApiKey.AddRaftVoter, 1, "orders"), 1);
 
-        await bench.AskAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
+        await bench.RoundTripAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
 
         var expected = api switch
         {
@@ -54,11 +54,11 @@ public sealed class EveryAdminApiTests
     [MemberData(nameof(Versions))]
     public async Task Each_version_can_say_that_the_client_is_not_authorized(ApiKey api, short version)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         if (api != ApiKey.CreateTopics) await bench.CreateAsync(AdminRequests.Topic("orders"));
         bench.Allowed = static (_, _, _) => false;
 
-        await bench.AskAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
+        await bench.RoundTripAsync(api, AdminRequests.Ordinary(api, version, "orders"), version);
 
         var expected = api switch
         {
@@ -76,7 +76,7 @@ public sealed class EveryAdminApiTests
     [InlineData(ErrorCode.KafkaStorageError)]
     public async Task Each_version_that_changes_the_cluster_can_say_that_there_is_no_controller(ErrorCode error)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(AdminRequests.Topic("orders"));
         bench.Cluster.Unavailable = error;
 
@@ -84,24 +84,24 @@ public sealed class EveryAdminApiTests
         {
             for (var version = row.Versions.Lowest; version <= row.Versions.Highest; version++)
             {
-                var answer = await bench.AskAsync(row.Key, AdminRequests.Ordinary(row.Key, version, "orders"), version);
+                var response = await bench.RoundTripAsync(row.Key, AdminRequests.Ordinary(row.Key, version, "orders"), version);
 
                 Assert.Equal(error, bench.Noted);
-                Assert.Equal(ErrorVersions.KnownTo(row.Key, version, error), ErrorOfTheOne(answer));
+                Assert.Equal(ErrorVersions.KnownTo(row.Key, version, error), ErrorOfTheOne(response));
             }
         }
     }
 
     [Fact]
-    public async Task A_decision_that_is_not_committed_in_time_is_answered_with_request_timed_out()
+    public async Task A_decision_that_is_not_committed_in_time_gets_request_timed_out()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(AdminRequests.Topic("orders"));
         foreach (var row in bench.Rows.Where(static row => ChangesMetadata(row.Key)))
         {
             bench.Cluster.HoldDecisions();
             var version = row.Versions.Highest;
-            var pending = bench.AskAsync(row.Key, AdminRequests.Ordinary(row.Key, version, "orders"), version);
+            var pending = bench.RoundTripAsync(row.Key, AdminRequests.Ordinary(row.Key, version, "orders"), version);
             Assert.False(pending.IsCompleted);
 
             bench.Time.Advance(TimeSpan.FromSeconds(61));
@@ -111,13 +111,13 @@ public sealed class EveryAdminApiTests
     }
 
     [Fact]
-    public async Task What_timed_out_for_the_client_may_still_come_about()
+    public async Task An_operation_that_timed_out_for_the_client_may_still_complete()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Cluster.HoldDecisions();
         var request = AdminRequests.Create(AdminRequests.Topic("orders"));
         request.TimeoutMs = 100;
-        var pending = bench.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
+        var pending = bench.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, 7);
         bench.Time.Advance(TimeSpan.FromMilliseconds(101));
 
         var row = Assert.Single((await pending).Topics);
@@ -133,7 +133,7 @@ public sealed class EveryAdminApiTests
         or ApiKey.ListPartitionReassignments or ApiKey.ElectLeaders or ApiKey.UnregisterBroker or ApiKey.AddRaftVoter or ApiKey.RemoveRaftVoter
         or ApiKey.AlterUserScramCredentials or ApiKey.AlterClientQuotas;
 
-    private static ErrorCode ErrorOfTheOne(IWireMessage answer) => answer switch
+    private static ErrorCode ErrorOfTheOne(IWireMessage response) => response switch
     {
         CreateTopicsResponse r => Assert.Single(r.Topics).ErrorCode,
         DeleteTopicsResponse r => Assert.Single(r.Responses).ErrorCode,
@@ -149,6 +149,6 @@ public sealed class EveryAdminApiTests
         UnregisterBrokerResponse r => r.ErrorCode,
         AddRaftVoterResponse r => r.ErrorCode,
         RemoveRaftVoterResponse r => r.ErrorCode,
-        _ => throw new ArgumentOutOfRangeException(nameof(answer), answer, "changes nothing"),
+        _ => throw new ArgumentOutOfRangeException(nameof(response), response, "changes nothing"),
     };
 }

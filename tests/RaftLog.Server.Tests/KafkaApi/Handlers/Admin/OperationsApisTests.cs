@@ -15,12 +15,12 @@ public sealed class OperationsApisTests
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 2], [1, 2]);
 
-        var answer = await MoveAsync(bench, Move(("t", 1, [3, 2]), ("gone", 0, [1]), ("t", 7, null)));
+        var response = await MoveAsync(bench, Move(("t", 1, [3, 2]), ("gone", 0, [1]), ("t", 7, null)));
 
-        Assert.Equal((ErrorCode.None, null, true), (answer.ErrorCode, answer.ErrorMessage, answer.AllowReplicationFactorChange));
+        Assert.Equal((ErrorCode.None, null, true), (response.ErrorCode, response.ErrorMessage, response.AllowReplicationFactorChange));
         Assert.Equal(
             [("t", 1, ErrorCode.None), ("gone", 0, ErrorCode.UnknownTopicOrPartition), ("t", 7, ErrorCode.UnknownTopicOrPartition)],
-            answer.Responses.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex, row.ErrorCode))));
+            response.Responses.SelectMany(static topic => topic.Partitions.Select(row => (topic.Name, row.PartitionIndex, row.ErrorCode))));
         Assert.Equal(["t-1: 3,2,1 +3 -1"], Describe(await ListAsync(bench, null)));
         Assert.Equal(["t-1: 3,2,1 +3 -1"], Describe(await ListAsync(bench, [new() { Name = "t", PartitionIndexes = [0, 1, 9] }, new() { Name = "gone", PartitionIndexes = [0] }])));
         Assert.Empty(Describe(await ListAsync(bench, [new() { Name = "t", PartitionIndexes = [0] }])));
@@ -48,7 +48,7 @@ public sealed class OperationsApisTests
     [Theory]
     [InlineData(ErrorCode.None)]
     [InlineData(ErrorCode.PreferredLeaderNotAvailable)]
-    public async Task An_election_has_the_leader_hand_over_and_answers_what_came_of_it(ErrorCode outcome)
+    public async Task An_election_transfers_leadership_and_returns_the_result(ErrorCode outcome)
     {
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 2], [1, 2]);
@@ -56,17 +56,17 @@ public sealed class OperationsApisTests
         bench.Cluster.Report("t", 1, leader: 1, epoch: 6);
         bench.Transfers.Outcome = outcome;
 
-        var answer = await bench.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(Elect(0, "t", 0, 1), 2);
+        var response = await bench.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(Elect(0, "t", 0, 1), 2);
 
         Assert.Equal(
             [(0, outcome), (1, ErrorCode.ElectionNotNeeded)],
-            Assert.Single(answer.ReplicaElectionResults).PartitionResult.Select(static row => (row.PartitionId, row.ErrorCode)));
+            Assert.Single(response.ReplicaElectionResults).PartitionResult.Select(static row => (row.PartitionId, row.ErrorCode)));
         var transfer = Assert.Single(bench.Transfers.Asked);
         Assert.Equal((2, 5, 1), (transfer.From.Value, transfer.Epoch.Value, transfer.To.Value));
     }
 
     [Fact]
-    public async Task Elections_of_all_partitions_answer_by_topic_and_leave_out_those_that_need_none()
+    public async Task Elections_of_all_partitions_are_returned_by_topic_and_omit_those_that_need_none()
     {
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("a", [1, 2], [1, 2], [1, 2]);
@@ -74,11 +74,11 @@ public sealed class OperationsApisTests
         for (var i = 0; i < 3; i++) bench.Cluster.Report("a", i, leader: i == 1 ? 1 : 2, epoch: 1);
         bench.Cluster.Report("b", 0, leader: 2, epoch: 1);
 
-        var answer = await bench.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(new() { TopicPartitions = null, TimeoutMs = 1000 }, 2);
+        var response = await bench.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(new() { TopicPartitions = null, TimeoutMs = 1000 }, 2);
 
         Assert.Equal(
             ["a 0,2", "b 0"],
-            answer.ReplicaElectionResults.Select(static t => $"{t.Topic} {string.Join(",", t.PartitionResult.Select(static row => row.PartitionId))}"));
+            response.ReplicaElectionResults.Select(static t => $"{t.Topic} {string.Join(",", t.PartitionResult.Select(static row => row.PartitionId))}"));
         Assert.Equal(3, bench.Transfers.Asked.Count);
     }
 
@@ -88,14 +88,14 @@ public sealed class OperationsApisTests
         using var bench = await WithBrokersAsync();
         bench.Cluster.CreateOn("t", [1, 3]);
 
-        var first = await bench.AskAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
-        var second = await bench.AskAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
-        var third = await bench.AskAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = -3 }, 0);
+        var first = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
+        var second = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = 3 }, 0);
+        var third = await bench.RoundTripAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new() { BrokerId = -3 }, 0);
 
         Assert.Equal((ErrorCode.None, null), (first.ErrorCode, first.ErrorMessage));
         Assert.Equal((ErrorCode.BrokerIdNotRegistered, "Broker ID 3 is not currently registered"), (second.ErrorCode, second.ErrorMessage));
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, third.ErrorCode);
-        var described = await bench.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("t"), 0);
+        var described = await bench.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("t"), 0);
         var row = Assert.Single(Assert.Single(described.Topics).Partitions);
         Assert.Equal("1,3 offline 3", $"{string.Join(",", row.ReplicaNodes)} offline {string.Join(",", row.OfflineReplicas)}");
     }
@@ -110,14 +110,14 @@ public sealed class OperationsApisTests
         Assert.Equal((ErrorCode.None, null), (added.ErrorCode, added.ErrorMessage));
         Assert.Equal([1, 2], bench.Cluster.Image.MetadataVoters);
 
-        var removed = await bench.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
-            new() { VoterId = 1, VoterDirectoryId = AdminBench.NodeUuid, ClusterId = bench.Cluster.ClusterId }, 0);
+        var removed = await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(
+            new() { VoterId = 1, VoterDirectoryId = AdminHarness.NodeUuid, ClusterId = bench.Cluster.ClusterId }, 0);
         Assert.Equal((ErrorCode.None, null), (removed.ErrorCode, removed.ErrorMessage));
         Assert.Equal([2], bench.Cluster.Image.MetadataVoters);
     }
 
     [Fact]
-    public async Task A_voter_is_answered_when_the_group_has_it()
+    public async Task Adding_a_voter_completes_once_it_is_in_the_configuration()
     {
         using var bench = await WithBrokersAsync();
         var change = bench.NextChange();
@@ -125,7 +125,7 @@ public sealed class OperationsApisTests
         await change.WaitAsync(TestContext.Current.CancellationToken);
         Assert.False(pending.IsCompleted);
 
-        bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [new(new NodeId(1), AdminBench.NodeUuid), new(new NodeId(2), AdminBench.DirectoryOf(2))] } };
+        bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [new(new NodeId(1), AdminHarness.NodeUuid), new(new NodeId(2), AdminHarness.DirectoryOf(2))] } };
         while (!pending.IsCompleted)
         {
             // The handler may not have begun to wait yet.
@@ -141,12 +141,12 @@ public sealed class OperationsApisTests
     public async Task A_removal_that_is_asked_for_again_ends_like_the_first()
     {
         using var bench = await WithBrokersAsync();
-        var (one, two) = (new Member(new NodeId(1), AdminBench.NodeUuid), new Member(new NodeId(2), AdminBench.DirectoryOf(2)));
+        var (one, two) = (new Member(new NodeId(1), AdminHarness.NodeUuid), new Member(new NodeId(2), AdminHarness.DirectoryOf(2)));
         bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [one, two] } };
         var change = bench.NextChange();
-        var first = RemoveAsync(bench, 1, AdminBench.NodeUuid);
+        var first = RemoveAsync(bench, 1, AdminHarness.NodeUuid);
         await change.WaitAsync(TestContext.Current.CancellationToken);
-        var second = RemoveAsync(bench, 1, AdminBench.NodeUuid);
+        var second = RemoveAsync(bench, 1, AdminHarness.NodeUuid);
 
         bench.Status = bench.Status with { Configuration = new RaftConfiguration { Voters = [two] } };
         while (!first.IsCompleted || !second.IsCompleted)
@@ -156,26 +156,26 @@ public sealed class OperationsApisTests
         }
 
         Assert.Equal((ErrorCode.None, ErrorCode.None), (await first, await second));
-        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 1, AdminBench.NodeUuid));
+        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 1, AdminHarness.NodeUuid));
     }
 
     [Fact]
     public async Task A_removal_is_rejected_while_a_needed_voter_is_unreachable_but_not_yet_fenced()
     {
         using var bench = await WithBrokersAsync();
-        var three = new Member(new NodeId(3), AdminBench.DirectoryOf(3));
+        var three = new Member(new NodeId(3), AdminHarness.DirectoryOf(3));
         bench.Status = bench.Status with
         {
-            Configuration = new RaftConfiguration { Voters = [bench.Members[0].Member, new Member(new NodeId(2), AdminBench.DirectoryOf(2)), three] },
+            Configuration = new RaftConfiguration { Voters = [bench.Members[0].Member, new Member(new NodeId(2), AdminHarness.DirectoryOf(2)), three] },
         };
         bench.Members.Add(bench.Members[0] with { Member = three, IsActive = false, IsUnreachable = true });
         bench.VotersFollow();
 
-        var removed = await bench.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2) }, 0);
+        var removed = await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2) }, 0);
 
         Assert.Equal(ErrorCode.InvalidRequest, removed.ErrorCode);
         Assert.EndsWith("Start or remove these voters first: 3.", removed.ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal(ErrorCode.None, await RemoveAsync(bench, 3, AdminBench.DirectoryOf(3)));
+        Assert.Equal(ErrorCode.None, await RemoveAsync(bench, 3, AdminHarness.DirectoryOf(3)));
     }
 
     [Fact]
@@ -183,10 +183,10 @@ public sealed class OperationsApisTests
     {
         using var bench = await WithBrokersAsync();
 
-        var answer = await bench.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-            new() { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2), TimeoutMs = 1000, AckWhenCommitted = false }, 1);
+        var response = await bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+            new() { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2), TimeoutMs = 1000, AckWhenCommitted = false }, 1);
 
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal([1, 2], bench.Cluster.Image.MetadataVoters);
     }
 
@@ -194,42 +194,42 @@ public sealed class OperationsApisTests
     public async Task Voters_that_cannot_be_are_refused()
     {
         using var bench = await WithBrokersAsync();
-        var request = new AddRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminBench.DirectoryOf(2), ClusterId = "another", TimeoutMs = 1000 };
+        var request = new AddRaftVoterRequest { VoterId = 2, VoterDirectoryId = AdminHarness.DirectoryOf(2), ClusterId = "another", TimeoutMs = 1000 };
 
-        Assert.Equal(ErrorCode.InconsistentClusterId, (await bench.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(request, 1)).ErrorCode);
+        Assert.Equal(ErrorCode.InconsistentClusterId, (await bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(request, 1)).ErrorCode);
         Assert.Equal(ErrorCode.DuplicateVoter, (await AddAsync(bench, 1)).ErrorCode);
-        Assert.Equal(ErrorCode.InvalidVoterKey, (await AddAsync(bench, 2, AdminBench.DirectoryOf(9))).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidVoterKey, (await AddAsync(bench, 2, AdminHarness.DirectoryOf(9))).ErrorCode);
         Assert.Equal(ErrorCode.BrokerIdNotRegistered, (await AddAsync(bench, 8)).ErrorCode);
         Assert.Equal(ErrorCode.InvalidRequest, (await AddAsync(bench, 2, Guid.Empty)).ErrorCode);
-        Assert.Equal(ErrorCode.InvalidRequest, await RemoveAsync(bench, 1, AdminBench.NodeUuid));
-        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 1, AdminBench.DirectoryOf(1)));
-        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 2, AdminBench.DirectoryOf(2)));
+        Assert.Equal(ErrorCode.InvalidRequest, await RemoveAsync(bench, 1, AdminHarness.NodeUuid));
+        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 1, AdminHarness.DirectoryOf(1)));
+        Assert.Equal(ErrorCode.VoterNotFound, await RemoveAsync(bench, 2, AdminHarness.DirectoryOf(2)));
         Assert.Empty(bench.Cluster.Image.MetadataVoters);
     }
 
-    private static async Task<AdminBench> WithBrokersAsync()
+    private static async Task<AdminHarness> WithBrokersAsync()
     {
-        var bench = new AdminBench();
+        var bench = new AdminHarness();
         await bench.RegisterAsync(2);
         await bench.RegisterAsync(3);
         return bench;
     }
 
-    private static Task<AlterPartitionReassignmentsResponse> MoveAsync(AdminBench bench, AlterPartitionReassignmentsRequest request) =>
-        bench.AskAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(request, 1);
+    private static Task<AlterPartitionReassignmentsResponse> MoveAsync(AdminHarness bench, AlterPartitionReassignmentsRequest request) =>
+        bench.RoundTripAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(request, 1);
 
     private static Task<ListPartitionReassignmentsResponse> ListAsync(
-        AdminBench bench, List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics) =>
-        bench.AskAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(new() { Topics = topics }, 0);
+        AdminHarness bench, List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics) =>
+        bench.RoundTripAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(new() { Topics = topics }, 0);
 
-    private static IEnumerable<string> Describe(ListPartitionReassignmentsResponse answer) => answer.Topics.SelectMany(static topic =>
+    private static IEnumerable<string> Describe(ListPartitionReassignmentsResponse response) => response.Topics.SelectMany(static topic =>
         topic.Partitions.Select(row => $"{topic.Name}-{row.PartitionIndex}: {string.Join(",", row.Replicas)}"
             + $" +{string.Join(",", row.AddingReplicas)} -{string.Join(",", row.RemovingReplicas)}"));
 
-    private static Task<AddRaftVoterResponse> AddAsync(AdminBench bench, int id, Guid? directory = null) =>
-        bench.AskAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
-            new() { VoterId = id, VoterDirectoryId = directory ?? (id == 1 ? AdminBench.NodeUuid : AdminBench.DirectoryOf(id)), TimeoutMs = 30_000 }, 1);
+    private static Task<AddRaftVoterResponse> AddAsync(AdminHarness bench, int id, Guid? directory = null) =>
+        bench.RoundTripAsync<AddRaftVoterRequest, AddRaftVoterResponse>(
+            new() { VoterId = id, VoterDirectoryId = directory ?? (id == 1 ? AdminHarness.NodeUuid : AdminHarness.DirectoryOf(id)), TimeoutMs = 30_000 }, 1);
 
-    private static async Task<ErrorCode> RemoveAsync(AdminBench bench, int id, Guid directory) =>
-        (await bench.AskAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = id, VoterDirectoryId = directory }, 0)).ErrorCode;
+    private static async Task<ErrorCode> RemoveAsync(AdminHarness bench, int id, Guid directory) =>
+        (await bench.RoundTripAsync<RemoveRaftVoterRequest, RemoveRaftVoterResponse>(new() { VoterId = id, VoterDirectoryId = directory }, 0)).ErrorCode;
 }

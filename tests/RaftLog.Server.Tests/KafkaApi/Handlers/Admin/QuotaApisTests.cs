@@ -13,7 +13,7 @@ public sealed class QuotaApisTests
     [Fact]
     public async Task A_filter_matches_by_name_by_default_or_by_type_and_strictly_or_not()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await AlterAsync(
             bench,
             Entry(Bytes, 1, ("user", "alice")),
@@ -42,23 +42,23 @@ public sealed class QuotaApisTests
     [InlineData("Entity type ip cannot appear more than once in the filter.", "ip", 2, null)]
     [InlineData(
         "Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.", "user", 2, null)]
-    public async Task What_is_no_filter_is_refused_in_Kafkas_words(string text, string type, sbyte match, string? name)
+    public async Task An_invalid_filter_gets_Kafkas_error_message(string text, string type, sbyte match, string? name)
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
-        var answer = await DescribeAsync(bench, strict: false, ("ip", 1, null), (type, match, name));
+        var response = await DescribeAsync(bench, strict: false, ("ip", 1, null), (type, match, name));
 
-        Assert.Equal(text, answer.ErrorMessage);
-        Assert.Equal(type == "group" ? ErrorCode.UnsupportedVersion : ErrorCode.InvalidRequest, answer.ErrorCode);
-        Assert.Null(answer.Entries);
+        Assert.Equal(text, response.ErrorMessage);
+        Assert.Equal(type == "group" ? ErrorCode.UnsupportedVersion : ErrorCode.InvalidRequest, response.ErrorCode);
+        Assert.Null(response.Entries);
     }
 
     [Fact]
-    public async Task What_is_no_entity_is_refused_in_Kafkas_words_and_the_others_get_their_quotas()
+    public async Task An_invalid_entity_gets_Kafkas_error_message_and_the_others_get_their_quotas()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
-        var answer = await AlterAsync(
+        var response = await AlterAsync(
             bench,
             Entry(Bytes, 1),
             Entry(Bytes, 1, ("group", "x")),
@@ -75,20 +75,20 @@ public sealed class QuotaApisTests
                 "Invalid quota entity combination, IP entity shouldnot be combined with User or ClientId",
                 "one host is not a valid IP or resolvable host.", null,
             ],
-            answer.Entries.Select(static row => row.ErrorMessage));
+            response.Entries.Select(static row => row.ErrorMessage));
         Assert.Equal([7], await FindAsync(bench, strict: false));
     }
 
     [Fact]
     public async Task A_controller_of_the_last_release_is_not_asked_to_keep_quotas()
     {
-        using var bench = new AdminBench(ClusterFeatures.AclsLevel - 1);
+        using var bench = new AdminHarness(ClusterFeatures.AclsLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
         bench.Cluster.RemoteController = static (_, _, _) => throw new InvalidOperationException("It does not know the API.");
 
-        var answer = await AlterAsync(bench, Entry(Bytes, 1, ("user", "alice")));
+        var response = await AlterAsync(bench, Entry(Bytes, 1, ("user", "alice")));
 
-        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(answer.Entries).ErrorCode);
+        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(response.Entries).ErrorCode);
     }
 
     private static AlterClientQuotasRequest.EntryData Entry(string quota, double value, params (string Type, string? Name)[] entity) => new()
@@ -97,12 +97,12 @@ public sealed class QuotaApisTests
         Ops = [new() { Key = quota, Value = value }],
     };
 
-    private static Task<AlterClientQuotasResponse> AlterAsync(AdminBench bench, params AlterClientQuotasRequest.EntryData[] entries) =>
-        bench.AskAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(new() { Entries = [.. entries] }, 1);
+    private static Task<AlterClientQuotasResponse> AlterAsync(AdminHarness bench, params AlterClientQuotasRequest.EntryData[] entries) =>
+        bench.RoundTripAsync<AlterClientQuotasRequest, AlterClientQuotasResponse>(new() { Entries = [.. entries] }, 1);
 
     private static Task<DescribeClientQuotasResponse> DescribeAsync(
-        AdminBench bench, bool strict, params (string Type, sbyte Match, string? Name)[] components) =>
-        bench.AskAsync<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(
+        AdminHarness bench, bool strict, params (string Type, sbyte Match, string? Name)[] components) =>
+        bench.RoundTripAsync<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(
             new()
             {
                 Strict = strict,
@@ -119,10 +119,10 @@ public sealed class QuotaApisTests
             1);
 
     /// <summary>The values of the quotas found: each test gives every entity another.</summary>
-    private static async Task<IEnumerable<double>> FindAsync(AdminBench bench, bool strict, params (string Type, sbyte Match, string? Name)[] components)
+    private static async Task<IEnumerable<double>> FindAsync(AdminHarness bench, bool strict, params (string Type, sbyte Match, string? Name)[] components)
     {
-        var answer = await DescribeAsync(bench, strict, components);
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
-        return answer.Entries!.Select(static row => Assert.Single(row.Values).Value).Order(); // no error
+        var response = await DescribeAsync(bench, strict, components);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
+        return response.Entries!.Select(static row => Assert.Single(row.Values).Value).Order(); // no error
     }
 }

@@ -8,7 +8,7 @@ namespace RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
 public sealed class ReplicaApisTests
 {
     [Fact]
-    public async Task Deleting_records_raises_the_log_start_and_answers_it()
+    public async Task Deleting_records_raises_the_log_start_offset_and_returns_it()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -43,7 +43,7 @@ public sealed class ReplicaApisTests
     }
 
     [Fact]
-    public async Task Each_partition_is_answered_in_its_place_with_its_own_error()
+    public async Task Each_partition_gets_a_response_in_its_place_with_its_own_error()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -57,7 +57,7 @@ public sealed class ReplicaApisTests
         foreach (var topic in new[] { "compacted", "both", "neither", "__consumer_offsets", "gone" })
             request.Topics.Add(DeleteRecords(topic, (0, 0)).Topics[0]);
 
-        var answer = await client.AskAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
+        var response = await client.RoundTripAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
 
         Assert.Equal(
             [
@@ -65,7 +65,7 @@ public sealed class ReplicaApisTests
                 ("orders", -1, ErrorCode.UnknownTopicOrPartition), ("compacted", 0, ErrorCode.PolicyViolation), ("both", 0, ErrorCode.None),
                 ("neither", 0, ErrorCode.None), ("__consumer_offsets", 0, ErrorCode.InvalidTopicException), ("gone", 0, ErrorCode.UnknownTopicOrPartition),
             ],
-            answer.Topics.SelectMany(static topic => topic.Partitions.Select(p => (topic.Name, p.PartitionIndex, p.ErrorCode))));
+            response.Topics.SelectMany(static topic => topic.Partitions.Select(p => (topic.Name, p.PartitionIndex, p.ErrorCode))));
     }
 
     [Fact]
@@ -77,10 +77,10 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("a", partitions: 2);
         await client.ProduceAsync("b", Batches.Of("some", "records"));
 
-        var all = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = null }, 4);
-        var named = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
+        var all = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = null }, 4);
+        var named = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(
             new() { Topics = [new() { Topic = "a", Partitions = [1, 7] }, new() { Topic = "gone", Partitions = [0] }] }, 1);
-        var none = await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = [] }, 4);
+        var none = await client.RoundTripAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new() { Topics = [] }, 4);
 
         var directory = Assert.Single(all.Results);
         Assert.Equal((broker.Path, 1000L, 400L), (directory.LogDir, directory.TotalBytes, directory.UsableBytes));
@@ -99,7 +99,7 @@ public sealed class ReplicaApisTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("a");
 
-        var answer = await client.AskAsync<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
+        var response = await client.RoundTripAsync<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(
             new()
             {
                 Dirs =
@@ -112,7 +112,7 @@ public sealed class ReplicaApisTests
 
         Assert.Equal(
             [("a", ErrorCode.None), ("a", ErrorCode.ReplicaNotAvailable), ("gone", ErrorCode.ReplicaNotAvailable), ("a", ErrorCode.LogDirNotFound)],
-            answer.Results.SelectMany(static topic => topic.Partitions.Select(p => (topic.TopicName, p.ErrorCode))));
+            response.Results.SelectMany(static topic => topic.Partitions.Select(p => (topic.TopicName, p.ErrorCode))));
     }
 
     [Theory]
@@ -126,22 +126,22 @@ public sealed class ReplicaApisTests
         var request = Elect(type, "orders", 0, 3);
         request.TopicPartitions!.Add(Elect(type, "gone", 0).TopicPartitions![0]);
 
-        var answer = await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
+        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(request, 2);
 
-        Assert.Equal(ErrorCode.None, answer.ErrorCode);
+        Assert.Equal(ErrorCode.None, response.ErrorCode);
         Assert.Equal(
             [
                 ("orders", 0, ErrorCode.ElectionNotNeeded, "Leader election not needed for topic partition."),
                 ("orders", 3, ErrorCode.UnknownTopicOrPartition, "No such partition as orders-3"),
                 ("gone", 0, ErrorCode.UnknownTopicOrPartition, "No such topic as gone"),
             ],
-            Rows(answer));
+            Rows(response));
     }
 
     [Theory]
     [InlineData(0, ErrorCode.PreferredLeaderNotAvailable)]
     [InlineData(1, ErrorCode.EligibleLeadersNotAvailable)]
-    public async Task Of_all_partitions_only_those_without_a_leader_are_answered(sbyte type, ErrorCode error)
+    public async Task Of_all_partitions_only_the_leaderless_are_returned(sbyte type, ErrorCode error)
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -149,10 +149,10 @@ public sealed class ReplicaApisTests
         await client.CreateTopicAsync("other");
         broker.Hide("orders", 1);
 
-        var answer = await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(
+        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(
             new() { ElectionType = type, TopicPartitions = null }, 2);
 
-        Assert.Equal([("orders", 1, error)], Rows(answer).Select(static row => (row.Topic, row.Partition, row.Error)));
+        Assert.Equal([("orders", 1, error)], Rows(response).Select(static row => (row.Topic, row.Partition, row.Error)));
     }
 
     [Fact]
@@ -162,10 +162,10 @@ public sealed class ReplicaApisTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("orders");
 
-        var answer = await client.AskAsync<ElectLeadersRequest, ElectLeadersResponse>(Elect(2, "orders", 0), 1);
+        var response = await client.RoundTripAsync<ElectLeadersRequest, ElectLeadersResponse>(Elect(2, "orders", 0), 1);
 
-        Assert.Equal(ErrorCode.InvalidRequest, answer.ErrorCode);
-        Assert.Equal(ErrorCode.InvalidRequest, Assert.Single(Rows(answer)).Error);
+        Assert.Equal(ErrorCode.InvalidRequest, response.ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRequest, Assert.Single(Rows(response)).Error);
     }
 
     [Fact]
@@ -175,9 +175,9 @@ public sealed class ReplicaApisTests
         using var client = await broker.ConnectAsync();
         await client.CreateTopicAsync("orders");
 
-        var answer = await client.AskAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("orders"), 0);
+        var response = await client.RoundTripAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(DescribePartitions("orders"), 0);
 
-        var row = Assert.Single(Assert.Single(answer.Topics).Partitions);
+        var row = Assert.Single(Assert.Single(response.Topics).Partitions);
         Assert.Equal(
             (ErrorCode.None, 1, broker.PartitionOf("orders").Status.LeaderEpoch.Value),
             (row.ErrorCode, row.LeaderId, row.LeaderEpoch));
@@ -185,7 +185,7 @@ public sealed class ReplicaApisTests
     }
 
     [Fact]
-    public async Task What_is_pipelined_behind_a_creation_sees_the_topic()
+    public async Task Requests_pipelined_behind_a_creation_see_the_topic()
     {
         await using var broker = await TestBroker.StartAsync();
         using var client = await broker.ConnectAsync();
@@ -205,15 +205,15 @@ public sealed class ReplicaApisTests
 
     private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(RawClient client, DeleteRecordsRequest request)
     {
-        var answer = await client.AskAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
-        var row = Assert.Single(Assert.Single(answer.Topics).Partitions);
+        var response = await client.RoundTripAsync<DeleteRecordsRequest, DeleteRecordsResponse>(request, 2);
+        var row = Assert.Single(Assert.Single(response.Topics).Partitions);
         return (row.ErrorCode, row.LowWatermark);
     }
 
     private static IEnumerable<string> Names(DescribeLogDirsResponse.DescribeLogDirsResult directory) =>
         directory.Topics.SelectMany(static topic => topic.Partitions.Select(partition => $"{topic.Name}-{partition.PartitionIndex}"));
 
-    private static IEnumerable<(string Topic, int Partition, ErrorCode Error, string? Message)> Rows(ElectLeadersResponse answer) =>
-        answer.ReplicaElectionResults.SelectMany(static topic =>
+    private static IEnumerable<(string Topic, int Partition, ErrorCode Error, string? Message)> Rows(ElectLeadersResponse response) =>
+        response.ReplicaElectionResults.SelectMany(static topic =>
             topic.PartitionResult.Select(row => (topic.Topic, row.PartitionId, row.ErrorCode, row.ErrorMessage)));
 }

@@ -10,9 +10,9 @@ public sealed class TopicApisTests
     private const string DuplicateName = "Duplicate topic name.";
 
     [Fact]
-    public async Task A_created_topic_is_answered_with_its_id_counts_and_configs()
+    public async Task A_created_topic_gets_its_id_counts_and_configs()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
         var row = Assert.Single((await CreateAsync(bench, Create(Topic("orders", 3, 1, ("retention.ms", "1000"))), 7)).Topics);
 
@@ -27,7 +27,7 @@ public sealed class TopicApisTests
     [Fact]
     public async Task Minus_one_stands_for_the_brokers_defaults()
     {
-        using var bench = new AdminBench(("num.partitions", "4"));
+        using var bench = new AdminHarness(("num.partitions", "4"));
 
         var row = Assert.Single((await CreateAsync(bench, Create(Topic("orders", -1, -1)), 5)).Topics);
 
@@ -35,12 +35,12 @@ public sealed class TopicApisTests
     }
 
     [Fact]
-    public async Task Each_topic_is_answered_in_the_order_asked_with_its_own_error_in_Kafkas_words()
+    public async Task Each_topic_gets_a_response_in_the_order_asked_with_its_own_error_in_Kafkas_words()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("orders"), Topic("a.b"));
 
-        var answer = await CreateAsync(
+        var response = await CreateAsync(
             bench,
             Create(
                 Topic("zoo"), Topic("orders"), Topic("a_b"), Topic("bad name"), Topic("many", 1, 3), Topic("none", 0), Topic("unknown", 1, 1, ("retention.msx", "1")),
@@ -61,28 +61,28 @@ public sealed class TopicApisTests
                 ("wrong", ErrorCode.InvalidConfig, "Invalid value soon for configuration retention.ms: Not a number of type LONG"),
                 ("__cluster_metadata", ErrorCode.InvalidRequest, "Creation of internal topic __cluster_metadata is prohibited."),
             ],
-            answer.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
         Assert.Equal(ErrorCode.TopicAlreadyExists, bench.Noted);
-        Assert.All(answer.Topics.Skip(1), static row => Assert.Equal((-1, (short)-1), (row.NumPartitions, row.ReplicationFactor)));
+        Assert.All(response.Topics.Skip(1), static row => Assert.Equal((-1, (short)-1), (row.NumPartitions, row.ReplicationFactor)));
     }
 
     [Fact]
     public async Task A_name_asked_for_twice_is_refused_once()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
 
-        var answer = await CreateAsync(bench, Create(Topic("a"), Topic("b"), Topic("a")), 7);
+        var response = await CreateAsync(bench, Create(Topic("a"), Topic("b"), Topic("a")), 7);
 
         Assert.Equal(
             [("a", ErrorCode.InvalidRequest, DuplicateName), ("b", ErrorCode.None, null)],
-            answer.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
         Assert.Equal(["b"], bench.Cluster.Image.TopicsByName.Keys);
     }
 
     [Fact]
-    public async Task Validating_only_answers_alike_and_creates_nothing()
+    public async Task Validate_only_returns_the_same_response_and_creates_nothing()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         var request = Create(Topic("orders", 3));
         request.ValidateOnly = true;
 
@@ -95,39 +95,39 @@ public sealed class TopicApisTests
     [Fact]
     public async Task Manual_assignments_are_followed_and_exclude_counts()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.RegisterAsync(2);
         var assigned = Topic("assigned", -1, -1);
         assigned.Assignments = [new() { PartitionIndex = 0, BrokerIds = [2, 1] }];
         var both = Topic("both", 1, -1);
         both.Assignments = [new() { PartitionIndex = 0, BrokerIds = [1] }];
 
-        var answer = await CreateAsync(bench, Create(assigned, both), 5);
+        var response = await CreateAsync(bench, Create(assigned, both), 5);
 
-        Assert.Equal((ErrorCode.None, (short)2), (answer.Topics[0].ErrorCode, answer.Topics[0].ReplicationFactor));
+        Assert.Equal((ErrorCode.None, (short)2), (response.Topics[0].ErrorCode, response.Topics[0].ReplicationFactor));
         Assert.Equal([2, 1], bench.Cluster.Image.TopicsByName["assigned"].Partitions[0].InitialVoters.Select(static v => v.Node.Value));
         Assert.Equal(
             (ErrorCode.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1."),
-            (answer.Topics[1].ErrorCode, answer.Topics[1].ErrorMessage));
+            (response.Topics[1].ErrorCode, response.Topics[1].ErrorMessage));
     }
 
     [Fact]
-    public async Task Whoever_may_not_create_a_topic_is_told_so_and_the_others_are_created()
+    public async Task An_unauthorized_topic_creation_fails_and_the_other_topics_are_created()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Allowed = static (operation, resource, name) => resource == AclResource.Topic && name == "mine";
 
-        var answer = await CreateAsync(bench, Create(Topic("theirs"), Topic("mine")), 7);
+        var response = await CreateAsync(bench, Create(Topic("theirs"), Topic("mine")), 7);
 
         Assert.Equal(
             [("theirs", ErrorCode.TopicAuthorizationFailed, "Authorization failed."), ("mine", ErrorCode.None, null)],
-            answer.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Topics.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
     }
 
     [Fact]
-    public async Task Whoever_may_not_describe_configs_gets_no_configs_and_an_error_in_their_place()
+    public async Task A_user_without_describe_configs_gets_an_error_instead_of_configs()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         bench.Allowed = static (operation, _, _) => operation == AclOperation.Create;
 
         var row = Assert.Single((await CreateAsync(bench, Create(Topic("orders", 3)), 7)).Topics);
@@ -139,7 +139,7 @@ public sealed class TopicApisTests
     [Fact]
     public async Task Topics_are_deleted_by_name_and_by_id()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
         var id = bench.Cluster.Image.TopicsByName["b"].Id;
 
@@ -152,16 +152,16 @@ public sealed class TopicApisTests
     }
 
     [Fact]
-    public async Task What_cannot_be_deleted_is_answered_in_its_place()
+    public async Task Each_failed_deletion_gets_its_own_error()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"));
         var unknown = new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11);
         var request = DeleteByName("gone", "a", "twice", "twice");
         request.Topics.Add(new() { TopicId = unknown });
         request.Topics.Add(new() { Name = null });
 
-        var answer = await DeleteAsync(bench, request, 6);
+        var response = await DeleteAsync(bench, request, 6);
 
         Assert.Equal(
             [
@@ -171,23 +171,23 @@ public sealed class TopicApisTests
                 (null, ErrorCode.UnknownTopicId, "This server does not host this topic ID."),
                 (null, ErrorCode.InvalidRequest, "Neither topic name nor id were specified."),
             ],
-            answer.Responses.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Responses.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
     }
 
     [Fact]
     public async Task A_topic_that_may_not_be_described_is_refused_without_its_name()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("seen"), Topic("hidden"));
         var topics = bench.Cluster.Image.TopicsByName;
         bench.Allowed = static (operation, _, name) => operation == AclOperation.Describe && name == "seen";
 
-        var answer = await DeleteAsync(bench, DeleteById(topics["seen"].Id, topics["hidden"].Id), 6);
+        var response = await DeleteAsync(bench, DeleteById(topics["seen"].Id, topics["hidden"].Id), 6);
 
-        Assert.Equal(["seen", null], answer.Responses.Select(static row => row.Name));
-        Assert.Equal([topics["seen"].Id, topics["hidden"].Id], answer.Responses.Select(static row => row.TopicId));
+        Assert.Equal(["seen", null], response.Responses.Select(static row => row.Name));
+        Assert.Equal([topics["seen"].Id, topics["hidden"].Id], response.Responses.Select(static row => row.TopicId));
         Assert.All(
-            answer.Responses,
+            response.Responses,
             static row => Assert.Equal((ErrorCode.TopicAuthorizationFailed, "Topic authorization failed."), (row.ErrorCode, row.ErrorMessage)));
         Assert.Equal(2, bench.Cluster.Image.TopicsByName.Count);
     }
@@ -199,7 +199,7 @@ public sealed class TopicApisTests
     [InlineData(5, ErrorCode.TopicDeletionDisabled)]
     public async Task That_deletion_is_disabled_is_said_with_a_code_the_version_knows(short version, ErrorCode error)
     {
-        using var bench = new AdminBench(("delete.topic.enable", "false"));
+        using var bench = new AdminHarness(("delete.topic.enable", "false"));
         await bench.CreateAsync(Topic("a"));
 
         var row = Assert.Single((await DeleteAsync(bench, new() { TopicNames = ["a"], TimeoutMs = 1000 }, version)).Responses);
@@ -211,10 +211,10 @@ public sealed class TopicApisTests
     [Fact]
     public async Task Partitions_grow_to_the_count_asked_for_or_say_why_not()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("grows", 1), Topic("same", 2), Topic("shrinks", 3));
 
-        var answer = await GrowAsync(bench, Grow(("shrinks", 2), ("grows", 3), ("same", 2), ("gone", 2), ("twice", 1), ("twice", 2)));
+        var response = await GrowAsync(bench, Grow(("shrinks", 2), ("grows", 3), ("same", 2), ("gone", 2), ("twice", 1), ("twice", 2)));
 
         Assert.Equal(
             [
@@ -224,29 +224,29 @@ public sealed class TopicApisTests
                 ("gone", ErrorCode.UnknownTopicOrPartition, "This server does not host this topic-partition."),
                 ("twice", ErrorCode.InvalidRequest, DuplicateName),
             ],
-            answer.Results.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
+            response.Results.Select(static row => (row.Name, row.ErrorCode, row.ErrorMessage)));
         Assert.Equal(3, bench.Cluster.Image.TopicsByName["grows"].Partitions.Length);
     }
 
     [Fact]
     public async Task Growing_validates_only_when_asked_and_never_without_permission()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.CreateAsync(Topic("a"), Topic("b"));
         bench.Allowed = static (_, _, name) => name == "a";
         var request = Grow(("b", 2), ("a", 2));
         request.ValidateOnly = true;
 
-        var answer = await GrowAsync(bench, request);
+        var response = await GrowAsync(bench, request);
 
-        Assert.Equal([ErrorCode.TopicAuthorizationFailed, ErrorCode.None], answer.Results.Select(static row => row.ErrorCode));
+        Assert.Equal([ErrorCode.TopicAuthorizationFailed, ErrorCode.None], response.Results.Select(static row => row.ErrorCode));
         Assert.All(bench.Cluster.Image.TopicsByName.Values, static topic => Assert.Single(topic.Partitions));
     }
 
     [Fact]
     public async Task New_partitions_go_where_they_are_assigned()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await bench.RegisterAsync(2);
         await bench.CreateAsync(Topic("a"));
         var request = Grow(("a", 3));
@@ -259,12 +259,12 @@ public sealed class TopicApisTests
         Assert.Equal([2, 1], added.Select(static partition => partition.InitialVoters[0].Node.Value));
     }
 
-    private static Task<CreateTopicsResponse> CreateAsync(AdminBench bench, CreateTopicsRequest request, short version) =>
-        bench.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(request, version);
+    private static Task<CreateTopicsResponse> CreateAsync(AdminHarness bench, CreateTopicsRequest request, short version) =>
+        bench.RoundTripAsync<CreateTopicsRequest, CreateTopicsResponse>(request, version);
 
-    private static Task<DeleteTopicsResponse> DeleteAsync(AdminBench bench, DeleteTopicsRequest request, short version) =>
-        bench.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, version);
+    private static Task<DeleteTopicsResponse> DeleteAsync(AdminHarness bench, DeleteTopicsRequest request, short version) =>
+        bench.RoundTripAsync<DeleteTopicsRequest, DeleteTopicsResponse>(request, version);
 
-    private static Task<CreatePartitionsResponse> GrowAsync(AdminBench bench, CreatePartitionsRequest request) =>
-        bench.AskAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
+    private static Task<CreatePartitionsResponse> GrowAsync(AdminHarness bench, CreatePartitionsRequest request) =>
+        bench.RoundTripAsync<CreatePartitionsRequest, CreatePartitionsResponse>(request, 3);
 }

@@ -12,7 +12,7 @@ public sealed class UserApisTests
     [Fact]
     public async Task Users_are_described_by_mechanism_and_iterations_alone()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await AlterAsync(bench, Upsertion("bob", 1, iterations: 8192), Upsertion("alice", 2), Upsertion("alice", 1));
 
         foreach (var users in (List<DescribeUserScramCredentialsRequest.UserName>?[])[null, []])
@@ -26,40 +26,40 @@ public sealed class UserApisTests
     [Fact]
     public async Task Those_who_are_unknown_or_asked_for_twice_are_named_in_Kafkas_words()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await AlterAsync(bench, Upsertion("alice", 1));
 
-        var answer = await DescribeAsync(bench, [new() { Name = "alice" }, new() { Name = "eve" }, new() { Name = "alice" }]);
+        var response = await DescribeAsync(bench, [new() { Name = "alice" }, new() { Name = "eve" }, new() { Name = "alice" }]);
 
-        Assert.Equal(["alice: DuplicateResource", "eve: ResourceNotFound"], answer.Results.Select(Words));
-        Assert.Equal("Cannot describe SCRAM credentials for the same user twice in a single request: alice", answer.Results[0].ErrorMessage);
-        Assert.Equal("Attempt to describe a user credential that does not exist: eve", answer.Results[1].ErrorMessage);
+        Assert.Equal(["alice: DuplicateResource", "eve: ResourceNotFound"], response.Results.Select(Words));
+        Assert.Equal("Cannot describe SCRAM credentials for the same user twice in a single request: alice", response.Results[0].ErrorMessage);
+        Assert.Equal("Attempt to describe a user credential that does not exist: eve", response.Results[1].ErrorMessage);
     }
 
     [Fact]
     public async Task A_salted_password_of_the_wrong_length_and_an_unknown_mechanism_are_refused()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         var cut = Upsertion("cut", 1);
         cut.SaltedPassword = cut.SaltedPassword[..^1];
         var strange = Upsertion("strange", 1);
         strange.Mechanism = 7;
 
-        var answer = await AlterAsync(bench, cut, strange);
+        var response = await AlterAsync(bench, cut, strange);
 
-        Assert.Equal([ErrorCode.UnacceptableCredential, ErrorCode.UnsupportedSaslMechanism], answer.Results.Select(static row => row.ErrorCode));
+        Assert.Equal([ErrorCode.UnacceptableCredential, ErrorCode.UnsupportedSaslMechanism], response.Results.Select(static row => row.ErrorCode));
         Assert.Empty(bench.Cluster.Image.Users);
     }
 
     [Fact]
     public async Task A_deleted_credential_is_gone()
     {
-        using var bench = new AdminBench();
+        using var bench = new AdminHarness();
         await AlterAsync(bench, Upsertion("alice", 1));
 
         var request = new AlterUserScramCredentialsRequest { Deletions = [new() { Name = "alice", Mechanism = 1 }] };
-        var first = await bench.AskAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
-        var second = await bench.AskAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
+        var first = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
+        var second = await bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(request, 0);
 
         Assert.Equal(ErrorCode.None, Assert.Single(first.Results).ErrorCode);
         Assert.Equal(ErrorCode.ResourceNotFound, Assert.Single(second.Results).ErrorCode);
@@ -69,22 +69,22 @@ public sealed class UserApisTests
     [Fact]
     public async Task A_controller_of_the_last_release_is_not_asked_to_keep_users()
     {
-        using var bench = new AdminBench(ClusterFeatures.UsersLevel - 1);
+        using var bench = new AdminHarness(ClusterFeatures.UsersLevel - 1);
         bench.Cluster.Controller = new NodeId(2);
         bench.Cluster.RemoteController = static (_, _, _) => throw new InvalidOperationException("It does not know the API.");
 
-        var answer = await AlterAsync(bench, Upsertion("alice", 1));
+        var response = await AlterAsync(bench, Upsertion("alice", 1));
 
-        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(answer.Results).ErrorCode);
+        Assert.Equal(ErrorCode.UnsupportedVersion, Assert.Single(response.Results).ErrorCode);
     }
 
     private static Task<AlterUserScramCredentialsResponse> AlterAsync(
-        AdminBench bench, params AlterUserScramCredentialsRequest.ScramCredentialUpsertion[] rows) =>
-        bench.AskAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(new() { Upsertions = [.. rows] }, 0);
+        AdminHarness bench, params AlterUserScramCredentialsRequest.ScramCredentialUpsertion[] rows) =>
+        bench.RoundTripAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(new() { Upsertions = [.. rows] }, 0);
 
     private static Task<DescribeUserScramCredentialsResponse> DescribeAsync(
-        AdminBench bench, List<DescribeUserScramCredentialsRequest.UserName>? users) =>
-        bench.AskAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = users }, 0);
+        AdminHarness bench, List<DescribeUserScramCredentialsRequest.UserName>? users) =>
+        bench.RoundTripAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new() { Users = users }, 0);
 
     private static string Words(DescribeUserScramCredentialsResponse.DescribeUserScramCredentialsResult row) =>
         string.Join(' ', [$"{row.User}: {row.ErrorCode}", .. row.CredentialInfos.Select(static info => $"{info.Mechanism}/{info.Iterations}")]);

@@ -1,0 +1,150 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Security.Tls;
+using RaftLog.Server.Tests.Security.Tls;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.KafkaApi.Connections;
+
+/// <summary>Certificates that an authority has issued, and that stop counting while their clients are connected.</summary>
+public sealed class RevokedCertificateTests : IDisposable
+{
+    private readonly TlsFolder _folder = new();
+    private readonly TestAuthority _ours = new("ours");
+    private readonly TestAuthority _partner = new("partner");
+    private readonly RecordedLog _log = new();
+    private readonly ListenerTlsOptions _files;
+    private readonly string _ca;
+    private readonly string _withdrawn;
+
+    public RevokedCertificateTests()
+    {
+        (_ca, _withdrawn) = (Path.Combine(_folder.Path, "clients.ca"), Path.Combine(_folder.Path, "withdrawn.pem"));
+        File.WriteAllText(_ca, $"{_ours.Pem}\n{_partner.Pem}");
+        File.WriteAllText(_withdrawn, "");
+        _files = _folder.WriteForClients("broker", _ours);
+        (_files.ClientAuth, _files.Ca, _files.Revoked) = (TlsClientAuth.Require, _ca, _withdrawn);
+    }
+
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _ours.Dispose();
+        _partner.Dispose();
+        _log.Dispose();
+    }
+
+    /// <summary>The two certificates have one serial number. The one that stays has an intermediate authority.</summary>
+    [Theory]
+    [InlineData("itself")]
+    [InlineData("a list")]
+    [InlineData("its authority")]
+    [InlineData("its authority leaves ca")]
+    public async Task A_client_is_cut_off_within_seconds_and_stays_out_and_no_other_one_is(string withdrawn)
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        using var department = new TestAuthority("department", _ours);
+        using var tls = ListenerTls.Open(_files, "listeners.0.tls", static (_, _) => { }, time, _log.CreateLogger("tls"));
+        await using var broker = await TestBroker.StartAsync(new TestBrokerOptions { Tls = tls, ConnectionTime = time });
+        var stolen = _partner.Issue("billing");
+        using var thief = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
+        using var other = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(department.Issue("audit"), department.Pem));
+        await AskAsync(thief);
+        await AskAsync(other);
+
+        var (file, text) = withdrawn switch
+        {
+            "itself" => (_withdrawn, stolen.Certificate),
+            "a list" => (_withdrawn, _partner.Revoke(stolen.Certificate)),
+            "its authority" => (_withdrawn, _partner.Pem),
+            _ => (_ca, _ours.Pem),
+        };
+        File.WriteAllText(file, text);
+        for (var second = 0; second < 3; second++) time.Advance(TimeSpan.FromSeconds(1));
+
+        await thief.AssertClosedAsync();
+        await AskAsync(other);
+        Assert.NotNull(await Record.ExceptionAsync(async () =>
+        {
+            using var again = await RawClient.ConnectAsync(broker.EndPoint, TlsHandshake.StrangerDialling(stolen));
+            await AskAsync(again);
+        }));
+    }
+
+    [Fact]
+    public async Task Connections_to_the_admin_endpoint_end_too_and_the_log_names_the_client_of_a_listener()
+    {
+        var options = new BrokerOptions
+        {
+            Node = { DataDir = NodeOptions.InMemoryDataDir },
+            Listeners = [new() { Port = 0, Security = ListenerSecurity.Tls, Tls = _files }],
+            Admin = { Port = 0, Tls = _files },
+        };
+        await using var broker = await BrokerServer.StartAsync(options, new BrokerDependencies { LoggerFactory = _log }, TestContext.Current.CancellationToken);
+        var stolen = _ours.Issue("billing");
+        using var client = await RawClient.ConnectAsync(broker.KafkaEndpoints[0], TlsHandshake.StrangerDialling(stolen));
+        using var scraper = await RawClient.ConnectAsync(broker.AdminEndpoint, TlsHandshake.StrangerDialling(stolen));
+        await AskAsync(client);
+        await scraper.SendRawAsync("HEAD /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
+        using var response = new StreamReader(scraper.Tls, leaveOpen: true);
+        while (await response.ReadLineAsync(TestContext.Current.CancellationToken) is { Length: > 0 }) continue;
+
+        File.WriteAllText(_withdrawn, stolen.Certificate);
+
+        await client.AssertClosedAsync();
+        await scraper.AssertClosedAsync().WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken); // Kestrel ends an idle one after two
+        Assert.True(_log.HasMessage($"its certificate is revoked or no longer trusted. CN=billing is not trusted: the certificate of CN=billing is revoked in {_withdrawn}"), string.Join('\n', _log.Lines));
+    }
+
+    [Fact]
+    public void A_certificate_that_has_only_expired_keeps_its_connection()
+    {
+        using var old = X509Certificate2.CreateFromPem(_ours.Issue("old", until: -1).Certificate);
+        var authorities = new TrustedAuthorities(_ca, CertificateReader.ReadPem(_ca), null);
+
+        Assert.Null(authorities.Revalidate([old.RawData]));
+    }
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public void The_file_may_have_comments_and_lists_without_entries_as_any_editor_saves_it(string encoding)
+    {
+        var (stolen, sound) = (_ours.Issue("billing").Certificate, _ours.Issue("audit").Certificate);
+        File.WriteAllText(_withdrawn, "# nobody yet\r\n\r\n", Encoding.GetEncoding(encoding));
+        Assert.False(IsWithdrawn(stolen));
+
+        File.WriteAllText(_withdrawn, $"{_partner.Revoke()}\nLost with a laptop:\n{stolen}\n".ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding));
+
+        Assert.Equal((true, false), (IsWithdrawn(stolen), IsWithdrawn(sound)));
+    }
+
+    [Fact]
+    public void A_file_that_is_not_understood_in_full_is_refused()
+    {
+        var stolen = _ours.Issue("billing");
+
+        AssertRefused("01:02", "it must contain only certificates and CRLs in PEM form");
+        AssertRefused(stolen.Key, "it must contain only certificates and CRLs in PEM form");
+        AssertRefused($"{_partner.Pem}\n{stolen.Certificate[..100]}", "one of its PEM blocks is truncated or corrupt");
+        AssertRefused(PemEncoding.WriteString("X509 CRL", [0x30, 0x03, 0x30, 0x01, 0x02]), "it contains a corrupt CRL");
+
+        void AssertRefused(string text, string why)
+        {
+            File.WriteAllText(_withdrawn, text);
+            Assert.StartsWith($"admin.tls.revoked: {_withdrawn} cannot be used: {why}", ListenerTls.ProblemWith(_files, "admin.tls")?.Message, StringComparison.Ordinal);
+        }
+    }
+
+    private static Task<ApiVersionsResponse> AskAsync(RawClient client) => client.RoundTripAsync<ApiVersionsRequest, ApiVersionsResponse>(new(), 0);
+
+    private bool IsWithdrawn(string pem)
+    {
+        using var certificate = X509Certificate2.CreateFromPem(pem);
+        return RevocationList.Read(_withdrawn).Contains(certificate);
+    }
+}

@@ -1,0 +1,69 @@
+using System.Collections.Immutable;
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.Time.Testing;
+using RaftLog.Coordination.Configs;
+using RaftLog.Coordination.Metadata;
+using RaftLog.Protocol;
+using RaftLog.Server.Security;
+using RaftLog.Server.Security.Authentication;
+using RaftLog.Simulation.Wire;
+using RaftLog.TestKit.Brokers;
+
+namespace RaftLog.Server.Tests.Security;
+
+/// <summary>Logins without connections: users, a clock, and what is said to them.</summary>
+internal sealed class AuthenticationHarness : IDisposable
+{
+    internal const string Sha256 = SaslMechanisms.ScramSha256;
+    internal const string Sha512 = SaslMechanisms.ScramSha512;
+    internal const string Plain = SaslMechanisms.Plain;
+
+    private readonly TestClusterMetadata _cluster;
+
+    /// <param name="nodeUuid">Of the cluster's first broker; null for one that no other bench has.</param>
+    internal AuthenticationHarness(Guid? nodeUuid = null)
+    {
+        _cluster = new TestClusterMetadata(nodeUuid ?? Guid.NewGuid(), StaticConfigs.Empty, static (_, _) => { });
+        Services = new AuthenticationServices(new UserDirectory(() => _cluster.Image, ("admin", "first-secret")), Time, Log.CreateLogger("logins"));
+    }
+
+    internal FakeTimeProvider Time { get; } = new();
+
+    internal RecordedLog Log { get; } = new();
+
+    internal AuthenticationServices Services { get; }
+
+    internal ClientIdentity Client { get; } = new("external", new IPEndPoint(IPAddress.Loopback, 40_000));
+
+    /// <summary>Ends with the connections of the logins that are made next.</summary>
+    internal CancellationToken ClientGone { get; set; }
+
+    public void Dispose() => Log.Dispose();
+
+    internal SaslAuthenticator NewLogin(TimeSpan? sessionLifetime = null, IPAddress? from = null) => new(
+        Services,
+        new SaslListenerSettings([Plain, Sha256, Sha512], sessionLifetime),
+        from is null ? Client : new ClientIdentity("external", new IPEndPoint(from, 40_000)),
+        ClientGone);
+
+    /// <summary>Gives a user a password for one mechanism; null takes it away.</summary>
+    internal async Task SetAsync(string user, string? password, ScramMechanism mechanism = ScramMechanism.Sha256, byte[]? salt = null, int iterations = 4096)
+    {
+        ImmutableArray<byte> salted = [.. salt ?? "some salt"u8.ToArray()];
+        var credential = password is null ? null : ScramKeys.OfPassword(mechanism, Encoding.UTF8.GetBytes(password), salted, iterations);
+        var results = await _cluster.DecideAsync(machine => machine.DecideAlterScramCredentials([new(user, mechanism, credential)]), TestContext.Current.CancellationToken);
+        Assert.Equal(ErrorCode.None, Assert.Single(results).Error);
+    }
+
+    internal static Task<SaslTokenResponse> SayAsync(SaslAuthenticator login, string token) => login.AuthenticateAsync(Encoding.UTF8.GetBytes(token));
+
+    /// <summary>A whole login by SCRAM-SHA-256, from the handshake on.</summary>
+    internal static async Task<SaslTokenResponse> LogInAsync(SaslAuthenticator login, string user, string password)
+    {
+        Assert.Equal((ErrorCode.None, false), login.SelectMechanism(Sha256, 1));
+        var client = new ScramClient(System.Security.Cryptography.HashAlgorithmName.SHA256, user, password);
+        var challenge = await SayAsync(login, client.First);
+        return challenge.Error == ErrorCode.None ? await SayAsync(login, client.Final(Encoding.UTF8.GetString(challenge.Token))) : challenge;
+    }
+}

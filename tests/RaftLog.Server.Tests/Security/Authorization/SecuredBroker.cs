@@ -1,0 +1,113 @@
+using System.Net;
+using System.Net.Sockets;
+using RaftLog.Protocol;
+using RaftLog.Protocol.Messages;
+using RaftLog.Server.Configuration;
+using RaftLog.Server.Tests.KafkaApi.Handlers.Admin;
+
+namespace RaftLog.Server.Tests.Security.Authorization;
+
+/// <summary>A broker that asks for logins and permissions, with one super user and many others.</summary>
+internal abstract class SecuredBroker : IAsyncDisposable
+{
+    private const string SuperUser = "admin";
+    private const string Password = "the-same-for-all";
+
+    /// <summary>Where clients log in.</summary>
+    internal IPEndPoint Address { get; private protected set; } = new(IPAddress.None, 0);
+
+    /// <summary>The users' names.</summary>
+    internal static IReadOnlyList<string> Users { get; } = [.. Enumerable.Range(0, 250).Select(static i => $"user-{i}")];
+
+    internal static async Task<SecuredBroker> StartAsync() => await InProcess.CreateAsync();
+
+    /// <summary>Starts the Apache Kafka of a folder, which has <c>libs/</c>.</summary>
+    internal static async Task<SecuredBroker> StartKafkaAsync(string folder) => await ApacheKafka.CreateAsync(folder);
+
+    public abstract ValueTask DisposeAsync();
+
+    internal Task<RawClient> ConnectAsync() => ConnectAsync(SuperUser);
+
+    internal async Task<RawClient> ConnectAsync(string user)
+    {
+        var client = await RawClient.ConnectAsync(Address);
+        await client.LogInAsync(user, Password);
+        return client;
+    }
+
+    /// <summary>The broker itself, in this process.</summary>
+    private sealed class InProcess(BrokerServer broker) : SecuredBroker
+    {
+        internal static async Task<SecuredBroker> CreateAsync()
+        {
+            var options = new BrokerOptions
+            {
+                Listeners = [new ListenerOptions { Port = 0, Security = ListenerSecurity.SaslPlaintext, Sasl = new() { Mechanisms = [ListenerSaslMechanism.Plain] } }],
+                Security = new() { Authorizer = AuthorizerKind.Acl, Administrator = new() { Name = SuperUser, Password = Password } },
+            };
+            options.Node.DataDir = NodeOptions.InMemoryDataDir;
+            options.Admin.Port = 0;
+            var broker = await BrokerServer.StartAsync(options, cancellationToken: TestContext.Current.CancellationToken);
+            var guarded = new InProcess(broker) { Address = broker.KafkaEndpoints[0] };
+            using var admin = await guarded.ConnectAsync();
+            var users = new AlterUserScramCredentialsRequest { Upsertions = [.. Users.Select(static user => AdminRequests.Upsertion(user, 1, Password))] };
+            Assert.Empty(ResponseInspector.ErrorsIn(await admin.RoundTripAsync(ApiKey.AlterUserScramCredentials, users, 0)));
+            return guarded;
+        }
+
+        public override ValueTask DisposeAsync() => broker.DisposeAsync();
+    }
+
+    /// <summary>Kafka's own, in a process of its own.</summary>
+    private sealed class ApacheKafka(KafkaProcess process) : SecuredBroker
+    {
+        internal static async Task<SecuredBroker> CreateAsync(string kafka)
+        {
+            var guarded = new ApacheKafka(new KafkaProcess(kafka)) { Address = new(IPAddress.Loopback, KafkaProcess.FreePort()) };
+            try
+            {
+                await guarded.StartBrokerAsync();
+                return guarded;
+            }
+            catch
+            {
+                await guarded.DisposeAsync();
+                throw;
+            }
+        }
+
+        public override ValueTask DisposeAsync() => process.DisposeAsync();
+
+        private async Task StartBrokerAsync()
+        {
+            var users = string.Concat(Users.Append(SuperUser).Select(static user => $" user_{user}=\"{Password}\""));
+            await process.StartAsync($"LOGIN://{Address}",
+            [
+                $"advertised.listeners=LOGIN://{Address}",
+                "listener.security.protocol.map=LOGIN:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+                "inter.broker.listener.name=LOGIN",
+                "sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "sasl.mechanism.controller.protocol=PLAIN",
+                .. new[] { "login", "controller" }.Select(name =>
+                    $"listener.name.{name}.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required"
+                    + $" username=\"{SuperUser}\" password=\"{Password}\"{users};"),
+                "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", $"super.users=User:{SuperUser}",
+                "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=0",
+            ]);
+            while (!await IsListeningAsync()) Assert.True(process.IsRunning);
+        }
+
+        private async Task<bool> IsListeningAsync()
+        {
+            try
+            {
+                using var client = await ConnectAsync();
+                var response = await client.RoundTripAsync<MetadataRequest, MetadataResponse>(new MetadataRequest { Topics = [] }, 9);
+                return response.Brokers.Count == 1;
+            }
+            catch (SocketException)
+            {
+                return false;
+            }
+        }
+    }
+}
