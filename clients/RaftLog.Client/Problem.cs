@@ -8,6 +8,9 @@ namespace RaftLog.Client;
 /// <param name="Remedy">The fix that the user must apply, which makes the error non-retriable; null to go by the error code.</param>
 internal sealed record Problem(ErrorCode Code, string? Where = null, string? Detail = null, Exception? Cause = null, string? Remedy = null)
 {
+    /// <summary>Another broker's rejection of the credentials, if <see cref="OfBrokers"/> has merged one into this error.</summary>
+    internal Problem? AuthenticationFailure { get; init; }
+
     /// <summary>The error message.</summary>
     internal string Description => Detail ?? Code.DefaultMessage();
 
@@ -23,7 +26,7 @@ internal sealed record Problem(ErrorCode Code, string? Where = null, string? Det
         if (earlier.IsRetriable == later.IsRetriable) return earlier;
         var (transient, permanent) = later.IsRetriable ? (later, earlier) : (earlier, later);
         var remedy = permanent.Remedy ?? ErrorRemedies.For(permanent.Code);
-        return transient with { Detail = $"{transient.Description} Also failed at {permanent.Where}: {permanent.Description} {remedy}" };
+        return transient with { Detail = $"{transient.Description} Also failed at {permanent.Where}: {permanent.Description} {remedy}", AuthenticationFailure = permanent.Code == ErrorCode.SaslAuthenticationFailed ? permanent : transient.AuthenticationFailure };
     }
 
     /// <summary>Selects the error to report when all partitions must succeed. A non-retriable error takes precedence.</summary>

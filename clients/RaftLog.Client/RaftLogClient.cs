@@ -135,7 +135,8 @@ public sealed class RaftLogClient : IAsyncDisposable
         }
         catch (CallFailedException e)
         {
-            throw retryDeadline.Failure(e.Problem);
+            // All brokers share their users, so rejected credentials matter more than a broker that is down.
+            throw retryDeadline.Failure(e.Problem.AuthenticationFailure ?? e.Problem);
         }
     }
 

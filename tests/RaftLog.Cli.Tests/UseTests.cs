@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace RaftLog.Cli.Tests;
 
 /// <summary>Reading the command line, asking before a change, and how a command ends.</summary>
@@ -97,5 +100,17 @@ public class UseTests(LiveCluster live)
         shell.Variables.Remove("RAFTLOG_SASL_PASSWORD");
         shell.IsTerminal = true;
         Assert.StartsWith("Password for admin: \n", (await shell.DoAsync("topic list", LiveCluster.Password)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_wrong_password_is_reported_even_if_one_broker_is_down()
+    {
+        using var down = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        down.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var shell = live.Administrator();
+        shell.Variables["RAFTLOG_SASL_PASSWORD"] = "not-the-password";
+        shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"] = $"{down.LocalEndPoint},{shell.Variables["RAFTLOG_BOOTSTRAP_SERVERS"]}";
+
+        (await shell.RunAsync("topic list")).Fails(ExitCode.NotAuthorized, "Cannot authenticate to");
     }
 }
