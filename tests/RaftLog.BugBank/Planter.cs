@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace RaftLog.BugBank;
 
 /// <summary>Finds where each bug belongs, wherever in the product's sources that is.</summary>
-public sealed class Planter
+public sealed partial class Planter
 {
     private readonly string _root;
     private readonly Dictionary<string, string> _sources;
@@ -54,7 +54,7 @@ public sealed class Planter
 
     private List<Site> Find(Change change)
     {
-        var pattern = new Regex(string.Join(@"\s+", change.Snippet.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(Regex.Escape)), RegexOptions.CultureInvariant);
+        var pattern = new Regex(string.Join(@"\s*", Token().Matches(change.Snippet).Select(token => Regex.Escape(token.Value))), RegexOptions.CultureInvariant);
         return [.. _sources.SelectMany(source => pattern.Matches(source.Value).Select(match => new Site(source.Key, match.Index, match.Index + match.Length, change)))];
     }
 
@@ -81,6 +81,9 @@ public sealed class Planter
     private string Describe(Site site) => $"{site.Path}({LineAt(site.Path, site.Start)})";
 
     private int LineAt(string path, int position) => _sources[path].AsSpan(0, position).Count('\n') + 1;
+
+    [GeneratedRegex(@"\w+|\S")]
+    private static partial Regex Token();
 
     private sealed record Site(string Path, int Start, int End, Change Change);
 }

@@ -12,19 +12,20 @@ internal static partial class ReadmeCode
     {
         var root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "RaftLog.sln"))) root = Path.GetDirectoryName(root)!; // a build lies below the repository
-        var run = WithoutIndent(File.ReadAllText(Path.Combine(root, test)));
+        var run = WithoutLayout(File.ReadAllText(Path.Combine(root, test)));
         var shown = Code().Matches(File.ReadAllText(Path.Combine(root, readme))).Select(static m => m.Groups[1].Value).ToList();
 
         Assert.NotEmpty(shown);
-        Assert.All(shown, code => Assert.Contains(WithoutIndent(code), run, StringComparison.Ordinal));
+        Assert.All(shown, code => Assert.Contains(WithoutLayout(code), run, StringComparison.Ordinal));
     }
 
-    private static string WithoutIndent(string code) => Indent().Replace(code, "");
+    private static string WithoutLayout(string code) => Layout().Replace(code, "");
 
     /// <summary>Whole programs, which begin with their usings, are run by <c>tests/programs/install.sh</c>.</summary>
     [GeneratedRegex("```csharp\n(?!using [A-Z])(.*?)```", RegexOptions.Singleline)]
     private static partial Regex Code();
 
-    [GeneratedRegex("^ +", RegexOptions.Multiline)]
-    private static partial Regex Indent();
+    /// <summary>White space, comments and trailing commas, all of which the formatter may move or add.</summary>
+    [GeneratedRegex(@"\s|// .*|,(?=\s*[}\]])")]
+    private static partial Regex Layout();
 }

@@ -124,6 +124,6 @@ internal sealed class OpenApiDocument
     {
         var member = _comments[$"T:{type.Namespace}.{type.Name}"];
         var comment = field is null ? member.Element("summary") : member.Elements("param").Single(each => field.Equals((string?)each.Attribute("name"), StringComparison.OrdinalIgnoreCase));
-        return comment?.Value.Trim() ?? "";
+        return string.Join(' ', (comment?.Value ?? "").Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));
     }
 }
