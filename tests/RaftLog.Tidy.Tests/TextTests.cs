@@ -14,6 +14,19 @@ public partial class TextTests
         Assert.Empty(wrong);
     }
 
+    /// <summary>CSharpier wraps code, but not comments.</summary>
+    [Fact]
+    public void Comments_fit_in_120_columns()
+    {
+        var wrong =
+            from file in Repository.Files(".cs")
+            from line in Repository.Lines(file).Index()
+            where line.Item.Length > 120 && line.Item.TrimStart().StartsWith("//", StringComparison.Ordinal)
+            select $"{file}:{line.Index + 1}";
+
+        Assert.Empty(wrong);
+    }
+
     [Fact]
     public void No_text_names_a_path_of_one_machine()
     {
